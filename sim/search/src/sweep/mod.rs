@@ -80,7 +80,10 @@ impl Batch {
     /// A batch that runs the seeds at which the scenario is known to have failed, and then `range`. With `shard`, it
     /// gets only that shard's part of them.
     pub fn new(source: Source, range: &Range<u64>, shard: Option<Shard>) -> Self {
-        let seeds = shard.map_or_else(|| range.clone().into(), |shard| Seeds::of_shard(range, shard));
+        let seeds = match shard {
+            Some(shard) => Seeds::of_shard(range, shard),
+            None => Seeds::from(range.clone()),
+        };
         Self { seeds: seeds.after(source.listed_seeds(), shard), source }
     }
 }
@@ -168,14 +171,18 @@ impl<'a> RunsInTurns<'a> {
 
 /// Runs one seed with `runner`, and compares the report with that of `second_run`.
 pub fn run_seed(source: &Source, seed: u64, second_run: Option<Runner<'_>>, runner: Runner<'_>) -> Outcome {
-    let _noted = journal::begin_named(source.argument(), seed);
+    let _journal_entry = journal::begin_named(source.argument(), seed);
     let result = catch_panic(|| {
         let scenario = source.scenario(seed);
         let first = runner(&scenario, seed);
-        let second = second_run.filter(|_| !first.is_interrupted()).map(|runner| runner(&scenario, seed));
+        let second = match second_run {
+            Some(run_again) if !first.is_interrupted() => Some(run_again(&scenario, seed)),
+            _ => None,
+        };
         (first, second)
     });
     let outcome = match result {
+        // If the second run was interrupted, a failure of the first still counts, but a success is unverified.
         Ok((first, Some(second))) if second.is_interrupted() => {
             Outcome::Finished(if first.verdict == Verdict::Ok { second } else { first })
         }

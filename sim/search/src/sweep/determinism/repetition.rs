@@ -89,7 +89,8 @@ pub(crate) fn repeat(
     let pause = wait.map(|wait| Pause::halfway_through(first, wait));
     let second = catch_panic(|| {
         let scenario = source.scenario(first.seed);
-        simulator.execute(request(&scenario, first.seed, pause.as_ref())).0
+        let (report, _) = simulator.execute(request(&scenario, first.seed, pause.as_ref()));
+        report
     });
     match second {
         Ok(second) if second == *first => None,
@@ -117,20 +118,21 @@ pub(crate) fn explain_difference(simulator: &Simulator, scenario: &Scenario, see
     let record = |pause: Option<&Pause<'_>>| {
         let recorded = request(scenario, seed, pause).recorded_within(RecordingLimit::END_ONLY);
         let (report, mut recording) = simulator.execute(recorded.without_logs());
-        // A note may show a real time or an address without affecting the run.
+        // Ignore logged lines, which may show a real time or an address without affecting the run.
         recording.trace.retain(|line| !line.is_logged());
         (report, recording)
     };
     let (first, recording) = record(None);
-    let differing = |pause| {
+    let record_if_different = |pause| {
         let (second, other_recording) = record(pause);
         (second != first).then_some(other_recording)
     };
     let pause = Pause::halfway_through(&first, &whole_pause);
     let mut lines = Vec::new();
-    if let Some(other) = (0..repetitions_of(&first)).find_map(|_| differing(None)) {
+    if let Some(other) = (0..repetitions_of(&first)).find_map(|_| record_if_different(None)) {
         lines.push(difference_of_traces(&recording, &other));
-    } else if let Some(other) = differing(Some(&pause)).or_else(|| differing(None)) {
+    } else if let Some(other) = record_if_different(Some(&pause)).or_else(|| record_if_different(None)) {
+        // The difference showed in the paused run, or in the plain one right after it.
         lines.push(difference_of_traces(&recording, &other));
         lines.push(AFTER_PAUSE.to_owned());
     } else {

@@ -80,16 +80,19 @@ impl<'a> SpotChecks<'a> {
     pub fn note<'scope>(&'scope self, scope: &'scope Scope<'scope, '_>, position: usize, report: &RunReport) {
         let mut sample = self.sample.lock().expect(NEVER_POISONED);
         let is_new = sample.count(position, report);
-        let is_affordable = self.is_thorough || sample.repeated_steps < STEPS_MIN / 2;
-        let should_pause = self.may_overlap && sample.runs <= PAUSED_RUNS_MAX && is_affordable;
-        let is_paused = should_pause && {
+        let is_within_budget = self.is_thorough || sample.repeated_steps < STEPS_MIN / 2;
+        let should_pause = self.may_overlap && sample.runs <= PAUSED_RUNS_MAX && is_within_budget;
+        let mut is_being_repeated = false;
+        if should_pause {
             let report = report.clone();
-            spawn_job(scope, sample.runs, move || self.repeat_with_pause(position, &report))
-        };
-        if is_paused {
+            is_being_repeated =
+                spawn_job(scope, sample.runs, move || self.repeat_with_pause(position, &report));
+        }
+        if is_being_repeated {
             sample.repeated_steps += report.steps;
         }
-        if self.is_thorough || !is_paused {
+        // A thorough check also repeats every run after the sweep, so it treats each one as new.
+        if self.is_thorough || !is_being_repeated {
             sample.offer(position, report, is_new || self.is_thorough);
         }
     }
@@ -114,7 +117,7 @@ impl<'a> SpotChecks<'a> {
     /// Makes the remaining repetitions, after all runs of the sweep have passed.
     pub fn repeat_sample(&self, jobs: NonZeroUsize) {
         let sample = std::mem::take(&mut *self.sample.lock().expect(NEVER_POISONED));
-        let runs = if self.is_thorough { sample.new_runs } else { sample.affordable_runs() };
+        let runs = if self.is_thorough { sample.new_runs } else { sample.runs_within_budget() };
         let work = |number: u64| {
             let (position, report) = &runs[number as usize];
             let times = if self.is_thorough { repetitions_of(report) } else { 1 };
@@ -127,7 +130,7 @@ impl<'a> SpotChecks<'a> {
         });
     }
 
-    /// Lets the paused runs continue, so that their scope can end.
+    /// Lets the paused runs continue, so that their scope can end. In a thorough check, they wait out their pause.
     pub fn end_pauses(&self) {
         *self.have_pauses_ended.lock().expect(NEVER_POISONED) = !self.is_thorough;
         self.pauses_end.notify_all();
@@ -178,7 +181,10 @@ impl Sample {
             is_new |= self.faults.insert(fault);
         }
         for (mark, _) in report.reached.marks.iter().filter(|(_, count)| 0 < **count) {
-            is_new |= !self.marks.contains(mark) && self.marks.insert(mark.clone());
+            if !self.marks.contains(mark) {
+                self.marks.insert(mark.clone());
+                is_new = true;
+            }
         }
         is_new
     }
@@ -192,18 +198,16 @@ impl Sample {
     }
 
     /// The candidates that fit into the budget. Some run is always repeated, however long it is.
-    fn affordable_runs(self) -> Vec<Run> {
+    fn runs_within_budget(self) -> Vec<Run> {
         let budget = STEPS_MIN.max(self.steps / STEPS_PER_REPEATED_STEP);
         let mut spent = self.repeated_steps;
-        let mut runs = self.new_runs;
-        runs.extend(self.other_runs);
-        runs.retain(|(_, report)| {
-            let fits = spent == 0 || spent + report.steps <= budget;
-            if fits {
+        let mut runs = Vec::new();
+        for (position, report) in self.new_runs.into_iter().chain(self.other_runs) {
+            if spent == 0 || spent + report.steps <= budget {
                 spent += report.steps;
+                runs.push((position, report));
             }
-            fits
-        });
+        }
         runs
     }
 }
@@ -223,7 +227,7 @@ mod tests {
             let is_new = candidates.count(0, &report);
             candidates.offer(0, &report, is_new);
         }
-        candidates.affordable_runs().iter().map(|(_, report)| report.seed).collect()
+        candidates.runs_within_budget().iter().map(|(_, report)| report.seed).collect()
     }
 
     #[test]

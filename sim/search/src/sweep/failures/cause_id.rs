@@ -56,15 +56,15 @@ impl Failure {
         if let Some(rule) = evidence.rule.filter(|rule| rule.property == Property::SUSPECT) {
             return Some(suspect_id(rule, evidence));
         }
-        let (name, mut parts) = parts_up_to_0_2_0(self.kind()?, evidence, evidence.has_exact_id.0);
+        let kind = self.kind()?;
+        let (name, mut parts) = parts_up_to_0_2_0(kind, evidence, evidence.has_exact_id.0);
         let read = evidence.unconfirmed_read.as_ref();
         parts.push(("unconfirmed_read", read.map(|read| serialized_name(read).to_string())));
-        parts.push((
-            "failed_tests",
-            (!evidence.failed_tests.is_empty()).then(|| evidence.failed_tests.join("\n")),
-        ));
-        let is_late_server = evidence.recovers_late && !is_late_suite(self.kind()?, evidence);
-        parts.push(("recovers_late", is_late_server.then(String::new)));
+        if !evidence.failed_tests.is_empty() {
+            parts.push(("failed_tests", Some(evidence.failed_tests.join("\n"))));
+        }
+        let is_late_server = evidence.recovers_late && !is_late_suite(kind, evidence);
+        parts.push(("recovers_late", flag(is_late_server)));
         Some(hashed(name, parts))
     }
 
@@ -76,12 +76,18 @@ impl Failure {
             return Vec::from_iter(former_suspect_id(rule, evidence));
         }
         let Some(kind) = self.kind() else { return Vec::new() };
-        let [in_0_2_0, in_0_1_7] = [evidence.has_exact_id.0, false].map(|is_exact| {
+        let id_with_exactness = |is_exact| {
             let (name, parts) = parts_up_to_0_2_0(kind, evidence, is_exact);
             hashed(name, parts)
-        });
-        let mut ids = Vec::from_iter((in_0_2_0 != in_0_1_7).then_some(in_0_2_0));
+        };
+        let in_0_2_0 = id_with_exactness(evidence.has_exact_id.0);
+        let in_0_1_7 = id_with_exactness(false);
+        let mut ids = Vec::new();
+        if in_0_2_0 != in_0_1_7 {
+            ids.push(in_0_2_0);
+        }
         ids.extend([format!("{EXACT}{in_0_1_7}"), in_0_1_7]);
+        // If earlier releases reported this failure differently, their ids come from that report.
         let (kind, evidence) = match &evidence.former.0 {
             Some(former) => (FailureKind::Violation(former.property), &former.evidence),
             None => (kind, evidence),
@@ -116,15 +122,16 @@ impl Failure {
 fn parts_up_to_0_2_0(kind: FailureKind, evidence: &Evidence, is_exact: bool) -> (&'static str, Parts) {
     let (name, mut parts) = parts_in_0_1_6(kind, evidence);
     let recovers_late = is_late_suite(kind, evidence);
-    let no_error = (is_exact && !recovers_late).then(String::new);
+    let no_error = flag(is_exact && !recovers_late);
     parts.push(("lasting_errors", evidence.lasting_cause().or(no_error)));
-    parts.push(("recovers_late", recovers_late.then(String::new)));
+    parts.push(("recovers_late", flag(recovers_late)));
     (name, parts)
 }
 
 /// Whether a test suite recovered late. Up to 0.2.0, only suites were given a longer wait.
 fn is_late_suite(kind: FailureKind, evidence: &Evidence) -> bool {
-    evidence.recovers_late && matches!(kind, FailureKind::Violation(it) if it.custom_name() == Some(SUITE))
+    evidence.recovers_late
+        && matches!(kind, FailureKind::Violation(property) if property.custom_name() == Some(SUITE))
 }
 
 /// The name and parts of the id in 0.1.6, which did not yet include lasting errors.
@@ -142,8 +149,10 @@ fn parts_in_0_1_6(kind: FailureKind, evidence: &Evidence) -> (&'static str, Part
 
 fn parts_in_0_1_5(kind: FailureKind, evidence: &Evidence) -> (&'static str, Parts) {
     let (name, mut parts) = common_parts(kind, evidence);
-    // That release recorded no disk fault for a test command.
-    parts.retain(|(key, _)| *key != "disk_fault" || evidence.templates.0.is_none());
+    // Drop the disk fault of a test command, because that release recorded none.
+    if evidence.templates.0.is_some() {
+        parts.retain(|(key, _)| *key != "disk_fault");
+    }
     (name, parts)
 }
 
@@ -166,7 +175,7 @@ fn common_parts(kind: FailureKind, evidence: &Evidence) -> (&'static str, Parts)
         FailureKind::Violation(property) => {
             let parts = vec![
                 ("fact", evidence.kind_of_fact.clone()),
-                ("never_written", evidence.never_written.then(String::new)),
+                ("never_written", flag(evidence.never_written)),
                 ("disk_fault", evidence.disk_fault.as_ref().map(|fault| serialized_name(fault).to_string())),
             ];
             (evidence.rule_name(property), parts)
@@ -178,10 +187,10 @@ fn common_parts(kind: FailureKind, evidence: &Evidence) -> (&'static str, Parts)
 /// program, so only its line distinguishes it from the others in its file.
 fn line_of_plain_panic(evidence: &Evidence) -> Option<String> {
     let signature = evidence.signature.as_ref().filter(|signature| signature.column.is_some())?;
-    let is_plain =
-        |start: &&str| signature.words.starts_with(start) && !signature.words.contains("` failed: ");
+    let has_own_message = signature.words.contains("` failed: ");
+    let is_plain = !has_own_message && PLAIN_PANICS.iter().any(|start| signature.words.starts_with(start));
     let (_, line) = evidence.place.as_ref()?.rsplit_once(".rs:")?;
-    PLAIN_PANICS.iter().any(is_plain).then(|| line.to_owned())
+    is_plain.then(|| line.to_owned())
 }
 
 /// The parts that identify how a process crashed or exited.
@@ -195,11 +204,20 @@ fn parts_of_end(signature: &Signature, exit_code: Option<i64>) -> Parts {
     ]
 }
 
+/// The value of a part that counts only by being present.
+fn flag(is_set: bool) -> Option<String> {
+    is_set.then(String::new)
+}
+
 /// Formats an id from its name and the hash of its parts.
 fn hashed(name: &str, parts: Parts) -> String {
-    let parts =
-        String::from_iter(parts.into_iter().filter_map(|(key, value)| Some(format!("\0{key}\0{}", value?))));
-    let hash = xxh3_64(format!("{name}{parts}").as_bytes()) as u32;
+    let mut text = name.to_owned();
+    for (key, value) in parts {
+        if let Some(value) = value {
+            text += &format!("\0{key}\0{value}");
+        }
+    }
+    let hash = xxh3_64(text.as_bytes()) as u32;
     let name = String::from_iter(name.chars().take(NAME_MAX).map(|c| if is_in_name(c) { c } else { '_' }));
     format!("{name}-{hash:0DIGITS$x}")
 }

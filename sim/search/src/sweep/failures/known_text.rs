@@ -30,9 +30,9 @@ impl KnownCause {
     /// Lines that say why `id` may be too coarse to tell bugs apart, followed by each form and the command for its shortest run.
     /// There are none if the id is specific and all of its runs look alike.
     pub fn lines_of_forms(&self, id: &str) -> Vec<String> {
-        let is_older = !id.starts_with(EXACT) && self.forms.iter().any(|form| form.id != id);
+        let is_of_earlier_release = !id.starts_with(EXACT) && self.forms.iter().any(|form| form.id != id);
         let title = match self.forms.as_slice() {
-            _ if is_older => {
+            _ if is_of_earlier_release => {
                 "This id is too coarse: it may cover several bugs. Replace it with the ids of those that you know:"
             }
             [form] if form.from_rule_alone => {
@@ -45,15 +45,15 @@ impl KnownCause {
         };
         let mut lines = vec![title.to_owned()];
         for Form { id, text, runs, shortest, .. } in &self.forms {
-            let id = if is_older { format!("{id} ") } else { String::new() };
+            let id = if is_of_earlier_release { format!("{id} ") } else { String::new() };
             lines.push(printable(&format!("{id}in {}: {text}", count(*runs, "run")), LINE_MAX));
             lines.push(printable(&format!("  {}", shortest.replay_command()), LINE_MAX));
         }
-        let others = self.forms.iter().fold(self.runs, |rest, form| rest.saturating_sub(form.runs));
-        if 0 < others {
+        let unlisted_runs = self.forms.iter().fold(self.runs, |rest, form| rest.saturating_sub(form.runs));
+        if 0 < unlisted_runs {
             lines.push(format!(
                 "and {} in other forms, which are neither listed nor saved",
-                count(others, "run")
+                count(unlisted_runs, "run")
             ));
         }
         lines

@@ -43,8 +43,10 @@ impl Lists {
     /// Joins names into a list. Returns `None` if there are none.
     pub(crate) fn of(self, names: impl Iterator<Item = String>) -> Option<String> {
         let names = Vec::from_iter(names);
+        if names.is_empty() {
+            return None;
+        }
         match self {
-            _ if names.is_empty() => None,
             Self::Short => Some(first_items(&names, SHORT_WIDTH, "--all-rows")),
             Self::Whole => Some(names.join(", ")),
         }
@@ -74,7 +76,9 @@ impl Summary {
         gaps.extend(self.missing_checks().iter().map(of_missing_checks));
         gaps.extend(self.unlearned_messages());
         gaps.extend(self.scenarios_left_out(lists));
-        gaps.extend(self.unreached_code(lists).filter(|_| self.has_random_scenarios()));
+        if self.has_random_scenarios() {
+            gaps.extend(self.unreached_code(lists));
+        }
         self.findings().before(gaps)
     }
 
@@ -102,8 +106,10 @@ impl Summary {
         gaps.extend(self.later_work());
         gaps.extend(self.untried_late_messages());
         gaps.extend(self.unreached_situations(lists));
-        // A written scenario is not meant to reach everything.
-        gaps.extend(self.unreached_code(lists).filter(|_| !self.has_random_scenarios()));
+        // A written scenario is not meant to reach everything, so the code that it misses is a routine gap.
+        if !self.has_random_scenarios() {
+            gaps.extend(self.unreached_code(lists));
+        }
         gaps.extend(self.lacking_parts_of_linux(lists));
         gaps.extend(self.skipped_bundled_scenarios());
         gaps.extend(self.never_judged(lists));
@@ -133,16 +139,11 @@ impl Summary {
     /// The faults that were enabled but never happened, or that no generator chose.
     fn untested_faults(&self, lists: Lists) -> Option<Gap> {
         let is_raft = self.checks.as_ref().is_none_or(|checks| checks.is_raft);
-        // A host's setting has no effect on a program that never makes the calls concerned, and the user cannot change that.
+        // Only the whole list names a host's settings. They have no effect on a program that never makes the calls
+        // concerned, and the user cannot change that.
         let is_listed = |name: &str| lists == Lists::Whole || CountedAs::of(name) != CountedAs::Setting;
-        let enabled =
-            self.tally.never_fired.iter().filter(|(name, _)| is_listed(name)).map(|(name, runs)| {
-                let noun = if *runs == 1 { "run" } else { "runs" };
-                // Its name alone doesn't say what this fault does.
-                let is_rule = *name == FaultKind::Rule.name();
-                let meaning = if is_rule { "drops, delays or duplicates chosen messages; " } else { "" };
-                format!("{} ({meaning}enabled in {} {noun})", fault_name_for(name, is_raft), grouped(*runs))
-            });
+        let never_fired = self.tally.never_fired.iter().filter(|(name, _)| is_listed(name));
+        let enabled = never_fired.map(|(name, runs)| enabled_fault_text(name, *runs, is_raft));
         let never_generated = self.never_generated().filter(|name| is_listed(name));
         let never_generated = never_generated.map(|name| match self.exchange_choice() {
             ExchangeChoice::Random => format!("{name} (never generated)"),
@@ -156,16 +157,18 @@ impl Summary {
     /// wrong later.
     fn ended_by_known_causes(&self) -> Option<Gap> {
         let known = self.tally.known();
-        (self.tally.runs / 2 < known && self.ends_at_known_causes().is_none()).then(|| {
-            Gap::new(
-                format!(
-                    "{} of {} runs stopped at a known cause, which hides any later failure",
-                    grouped(known),
-                    grouped(self.tally.runs)
-                ),
-                "Fix the most frequent cause, or sweep again with the fault that triggers it in `unsupported_faults`.",
-            )
-        })
+        let ends_most_runs = self.tally.runs / 2 < known;
+        if !ends_most_runs || self.ends_at_known_causes().is_some() {
+            return None;
+        }
+        Some(Gap::new(
+            format!(
+                "{} of {} runs stopped at a known cause, which hides any later failure",
+                grouped(known),
+                grouped(self.tally.runs)
+            ),
+            "Fix the most frequent cause, or sweep again with the fault that triggers it in `unsupported_faults`.",
+        ))
     }
 
     /// The gaps for problems that programs had with their hosts. A program that cannot open a file or trust a
@@ -199,12 +202,12 @@ impl Summary {
     /// whose author knows when its faults begin, or for a shard, since the long runs may belong to another one.
     fn later_work(&self) -> Option<Gap> {
         let is_whole_search = self.has_random_scenarios() && self.shard.is_none();
-        let activity = self.reached.activity.as_ref().filter(|_| is_whole_search)?;
-        uptime::gap(
-            activity.uptime,
-            self.tally.runs,
-            !activity.operations.is_empty() || activity.tests.is_some(),
-        )
+        if !is_whole_search {
+            return None;
+        }
+        let activity = self.reached.activity.as_ref()?;
+        let has_operations_or_tests = !activity.operations.is_empty() || activity.tests.is_some();
+        uptime::gap(activity.uptime, self.tally.runs, has_operations_or_tests)
     }
 
     fn unlearned_messages(&self) -> Option<Gap> {
@@ -221,28 +224,36 @@ impl Summary {
     /// The gap for untried pairs of a message kind and a cluster change. Each run of the generator tries the next pair.
     /// It is not reported for a shard, since other shards try the rest.
     fn untried_late_messages(&self) -> Option<Gap> {
-        let pairs = self.checks.as_ref()?.late_message_pairs.filter(|_| self.shard.is_none())?;
+        if self.shard.is_some() {
+            return None;
+        }
+        let pairs = self.checks.as_ref()?.late_message_pairs?;
         let runs = self.scenarios.iter().find(|figures| figures.scenario == LATE_MESSAGES.name)?.tally.runs;
-        (0 < runs && runs < pairs).then(|| {
-            Gap::new(
-                format!(
-                    "{} of the {pairs} ways to combine a late message with a cluster change",
-                    pairs - runs
-                ),
-                &format!("Make {} times as many runs to try them all.", pairs.div_ceil(runs)),
-            )
-        })
+        if runs == 0 || pairs <= runs {
+            return None;
+        }
+        let untried = pairs - runs;
+        Some(Gap::new(
+            format!("{untried} of the {pairs} ways to combine a late message with a cluster change"),
+            &format!("Make {} times as many runs to try them all.", pairs.div_ceil(runs)),
+        ))
     }
 
     fn unreached_code(&self, lists: Lists) -> impl Iterator<Item = Gap> {
+        [self.unreached_marks(lists), self.unfired_fault_points(lists)].into_iter().flatten()
+    }
+
+    fn unreached_marks(&self, lists: Lists) -> Option<Gap> {
+        let names = lists.of(names_with_zero_count(&self.reached.marks).map(shown))?;
+        Some(Gap::new(
+            format!("marks never reached: {names}"),
+            "Make more runs, or write a scenario that reaches them.",
+        ))
+    }
+
+    fn unfired_fault_points(&self, lists: Lists) -> Option<Gap> {
         let reached = &self.reached;
-        let marks = lists.of(names_with_zero_count(&reached.marks).map(shown)).map(|names| {
-            Gap::new(
-                format!("marks never reached: {names}"),
-                "Make more runs, or write a scenario that reaches them.",
-            )
-        });
-        // Every system file has the stalls, even if its programs have only one thread to stall.
+        // Only the whole list names the stalls. Every system file has them, even if its programs have only one thread.
         let is_listed = |name: &&str| lists == Lists::Whole || !STALL_POINTS.contains(name);
         let was_asked = |name: &str| reached.fault_points_asked.get(name).is_some_and(|count| 0 < *count);
         let points = names_with_zero_count(&reached.fault_points_fired)
@@ -253,9 +264,8 @@ impl Summary {
         } else {
             "Make more runs, or write a scenario that reaches them."
         };
-        let points =
-            lists.of(points).map(|names| Gap::new(format!("fault points never fired: {names}"), remedy));
-        [marks, points].into_iter().flatten()
+        let names = lists.of(points)?;
+        Some(Gap::new(format!("fault points never fired: {names}"), remedy))
     }
 
     fn lacking_parts_of_linux(&self, lists: Lists) -> Option<Gap> {
@@ -271,30 +281,43 @@ impl Summary {
     }
 
     fn scenarios_left_out(&self, lists: Lists) -> impl Iterator<Item = Gap> {
-        // Other shards run what this one leaves out.
-        let idle = self.scenarios.iter().filter(|figures| figures.tally.runs == 0 && self.shard.is_none());
+        [self.scenarios_without_runs(lists), self.scenarios_beyond_run_limit()].into_iter().flatten()
+    }
+
+    /// The gap for scenarios that got no run before the sweep ended. It is not reported for a shard, since other shards
+    /// run what this one leaves out.
+    fn scenarios_without_runs(&self, lists: Lists) -> Option<Gap> {
+        if self.shard.is_some() {
+            return None;
+        }
+        let idle = self.scenarios.iter().filter(|figures| figures.tally.runs == 0);
         // The names of generators mean nothing to most users, so only the full report has them.
         let is_counted = |argument: &&String| lists != Lists::Whole && Generator::named(argument).is_some();
         let (generators, named): (Vec<_>, Vec<_>) =
             idle.map(|figures| &figures.argument).partition(is_counted);
-        let kinds = (!generators.is_empty())
-            .then(|| format!("{} of its kinds of random scenarios", generators.len()));
-        let idle_names = kinds.into_iter().chain(named.into_iter().map(|argument| shown(argument)));
-        let idle = lists.of(idle_names).map(|names| {
-            Gap::new(format!("the sweep ended before any run of {names}"), self.remedy_for_early_end())
-        });
-        let beyond_runs = (0 < self.scenarios_beyond_runs).then(|| {
-            let count = grouped(self.scenarios_beyond_runs);
-            let opening = self.scenarios.iter().find(|figures| figures.scenario == FIRST_FAULTS.name);
-            let before_others =
-                opening.map_or(0, |figures| FIRST_FAULTS_AT_ONCE.saturating_sub(figures.tally.runs));
-            let missing = grouped(self.scenarios_beyond_runs + before_others);
-            Gap::new(
-                format!("--runs left out {count} of the scenarios and generators"),
-                &format!("Add at least {missing} to --runs, so that each of them gets a run."),
-            )
-        });
-        [idle, beyond_runs].into_iter().flatten()
+        let mut names = Vec::new();
+        if !generators.is_empty() {
+            names.push(format!("{} of its kinds of random scenarios", generators.len()));
+        }
+        names.extend(named.into_iter().map(|argument| shown(argument)));
+        let names = lists.of(names.into_iter())?;
+        Some(Gap::new(format!("the sweep ended before any run of {names}"), self.remedy_for_early_end()))
+    }
+
+    fn scenarios_beyond_run_limit(&self) -> Option<Gap> {
+        if self.scenarios_beyond_runs == 0 {
+            return None;
+        }
+        let count = grouped(self.scenarios_beyond_runs);
+        // The runs of the first faults come before all others, so any that are missing must be added too.
+        let first_faults = self.scenarios.iter().find(|figures| figures.scenario == FIRST_FAULTS.name);
+        let missing_first_faults =
+            first_faults.map_or(0, |figures| FIRST_FAULTS_AT_ONCE.saturating_sub(figures.tally.runs));
+        let missing = grouped(self.scenarios_beyond_runs + missing_first_faults);
+        Some(Gap::new(
+            format!("--runs left out {count} of the scenarios and generators"),
+            &format!("Add at least {missing} to --runs, so that each of them gets a run."),
+        ))
     }
 
     fn skipped_bundled_scenarios(&self) -> Option<Gap> {
@@ -310,11 +333,14 @@ impl Summary {
     }
 
     fn remedy_for_early_end(&self) -> &'static str {
-        match self.early_stop() {
-            _ if self.interrupted => "Let the sweep run to its end.",
-            _ if self.reached_max_failures => "Fix the failures, or raise --max-failures.",
-            Some(_) => "Fix what stopped the sweep, and sweep again.",
-            None => "Raise --runs or --for.",
+        if self.interrupted {
+            "Let the sweep run to its end."
+        } else if self.reached_max_failures {
+            "Fix the failures, or raise --max-failures."
+        } else if self.early_stop().is_some() {
+            "Fix what stopped the sweep, and sweep again."
+        } else {
+            "Raise --runs or --for."
         }
     }
 
@@ -335,6 +361,15 @@ impl Summary {
 /// A fault's name for reports. A system that is not a Raft may have no elections, so it has no `campaign`.
 pub fn fault_name_for(name: &str, is_raft: bool) -> &str {
     if name == "campaign" && !is_raft { "early timeout" } else { name }
+}
+
+/// Describes a fault that was enabled in this many `runs`, but never happened.
+fn enabled_fault_text(name: &str, runs: u64, is_raft: bool) -> String {
+    let noun = if runs == 1 { "run" } else { "runs" };
+    // Explain `rule`, because its name alone doesn't say what it does.
+    let is_rule = name == FaultKind::Rule.name();
+    let meaning = if is_rule { "drops, delays or duplicates chosen messages; " } else { "" };
+    format!("{} ({meaning}enabled in {} {noun})", fault_name_for(name, is_raft), grouped(runs))
 }
 
 fn of_missing_checks(group: &MissingChecks) -> Gap {

@@ -36,7 +36,7 @@ impl Summary {
         if let Some(checks) = &mut self.checks {
             checks.count(report);
         }
-        // A run that ended early might have used the rest of its scenario.
+        // A run that ended early might have used the rest of its scenario, so only places that are gone count as unused.
         let is_cut_short = report.violation.is_some() || report.cutoff.is_some();
         let unused = &report.reached.unused;
         let unused = if is_cut_short { &unused.gone_places() } else { unused };
@@ -51,8 +51,8 @@ impl Summary {
     /// The faults that a server supports, but that none of its random scenarios contained. Handwritten scenarios don't
     /// count, because their authors know their faults.
     pub(crate) fn never_generated(&self) -> impl Iterator<Item = &str> {
-        let is_random = self.has_random_scenarios();
-        let activity = self.reached.activity.as_ref().filter(|_| is_random && self.tally.failed() == 0);
+        let is_clean_search = self.has_random_scenarios() && self.tally.failed() == 0;
+        let activity = if is_clean_search { self.reached.activity.as_ref() } else { None };
         activity.into_iter().flat_map(|activity| {
             // Random scenarios do not count the nodes that run the tests as part of the cluster.
             let servers = activity.services.values().filter(|name| !activity.test_hosts.contains_key(*name));
@@ -68,10 +68,12 @@ impl Summary {
         let Source::Fixed { scenario, diagnostics: Some(file), .. } = source else { return None };
         let unused = self.scenarios[position].unused.as_ref()?;
         // A user cannot change the bundled scenarios, which are written for many systems.
-        warnings_about(unused, scenario, file).filter(|_| !source.is_bundled())
+        if source.is_bundled() { None } else { warnings_about(unused, scenario, file) }
     }
 }
 
 fn needs_several_nodes(fault: &str) -> bool {
-    FAULT_KINDS.iter().any(|kind| kind.name() == fault && Some(1) < kind.facts().main_from_nodes)
+    FAULT_KINDS
+        .iter()
+        .any(|kind| kind.name() == fault && kind.facts().main_from_nodes.is_some_and(|nodes| 1 < nodes))
 }

@@ -45,7 +45,10 @@ impl Summary {
     /// The gap for the pairs that were never reached. A shard does not report it, because other shards may reach the
     /// rest.
     pub(crate) fn unreached_situations(&self, lists: Lists) -> Option<Gap> {
-        let table = self.situation_table().filter(|_| self.shard.is_none())?;
+        if self.shard.is_some() {
+            return None;
+        }
+        let table = self.situation_table()?;
         let planned = self.checks.as_ref().and_then(|checks| checks.situations.as_ref());
         let waits = &self.reached.waits;
         let mut pairs = 0;
@@ -55,8 +58,9 @@ impl Summary {
             let name = serialized_name(&situation);
             for label in &table.moves {
                 let tries = waits.of_pair(situation, label);
-                let is_planned =
-                    planned.is_some_and(|it| it.situations.contains(&situation) && it.moves.contains(label));
+                let is_planned = planned.is_some_and(|planned| {
+                    planned.situations.contains(&situation) && planned.moves.contains(label)
+                });
                 if is_planned || 0 < tries.tried {
                     pairs += 1;
                     if tries.succeeded == 0 {

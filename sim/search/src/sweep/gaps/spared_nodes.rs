@@ -27,7 +27,10 @@ impl Summary {
     /// Returns `None` unless the sweep ran random scenarios on a server. The author of a handwritten scenario knows its
     /// faults.
     fn random_runs_of_server(&self) -> Option<(&Activity, &RuledOutFaults)> {
-        let activity = self.reached.activity.as_deref().filter(|_| self.has_random_scenarios())?;
+        if !self.has_random_scenarios() {
+            return None;
+        }
+        let activity = self.reached.activity.as_deref()?;
         Some((activity, &self.checks.as_ref()?.ruled_out))
     }
 }
@@ -47,9 +50,10 @@ fn services_with_tests(activity: &Activity) -> Option<Gap> {
 fn never_ended(activity: &Activity, ruled_out: &RuledOutFaults, remedy: &str) -> Option<Gap> {
     let is_spared = |(service, faults): &(&String, &BTreeMap<String, u64>)| {
         let aimed_endings = FAULT_KINDS.iter().filter(|kind| kind.facts().is_aimed_ending);
-        !activity.test_hosts.contains_key(*service)
-            && ENDINGS.iter().any(|fault| !ruled_out.covers(service, *fault))
-            && ENDINGS.iter().chain(aimed_endings).all(|fault| !faults.contains_key(fault.name()))
+        let runs_tests = activity.test_hosts.contains_key(*service);
+        let may_be_ended = !runs_tests && ENDINGS.iter().any(|fault| !ruled_out.covers(service, *fault));
+        let was_ended = ENDINGS.iter().chain(aimed_endings).any(|fault| faults.contains_key(fault.name()));
+        may_be_ended && !was_ended
     };
     let names = Vec::from_iter(activity.faults_of_services.iter().filter(is_spared).map(|(name, _)| name));
     (!names.is_empty()).then(|| Gap {

@@ -60,7 +60,8 @@ impl Summary {
         let with_verdict = self.tally.runs - self.tally.panics - self.tally.not_deterministic;
         let result = |name| {
             let rule = PropertyRule::all().find(|rule| rule.name == name && !rule.is_whole_property());
-            // Only a few rules have excuses of their own, and those already include their property's excuses.
+            // Take the larger of the two lists. Only a few rules have excuses of their own, and those already include their
+            // property's excuses.
             let own = self.excuses_of(name);
             let inherited = rule.map_or_else(Vec::new, |rule| self.excuses_of(rule.property.name()));
             let excuses = if sum(&own) < sum(&inherited) { inherited } else { own };
@@ -68,14 +69,14 @@ impl Summary {
             let expected = self.checks.as_ref().and_then(|checks| checks.expected_violations.get(name));
             let expected = expected.copied().unwrap_or(0);
             let held =
-                [violated, expected, sum(&excuses)].into_iter().fold(with_verdict, u64::saturating_sub);
+                with_verdict.saturating_sub(violated).saturating_sub(expected).saturating_sub(sum(&excuses));
             let is_counted = counted.contains(name) && not_judged.is_counted();
             let held = (is_counted || with_verdict == 0).then_some(held);
             CheckResult { name, rule, held, violated, expected, excuses }
         };
         let applies = |result: &CheckResult<'_>| {
             let is_of_other_systems = matches!(result.excuses[..], [(Excuse::NotApplicable, _)]);
-            !is_of_other_systems || 0 < result.violated || Some(0) < result.held
+            !is_of_other_systems || 0 < result.violated || result.held.is_some_and(|held| 0 < held)
         };
         names.into_iter().map(result).filter(applies).collect()
     }
@@ -85,10 +86,14 @@ impl Summary {
         let counts = self.reached.not_judged.excuses.get(name).into_iter().flatten();
         let mut excuses = Vec::from_iter(counts.map(|(excuse, runs)| (*excuse, *runs)));
         let checked = self.reached.sdk.as_ref().and_then(|sdk| sdk.assertions.get(name));
-        if let Some(checked) = checked.filter(|checked| excuses.is_empty() && **checked < self.tally.runs) {
+        // The runs that never reached an SDK's assertion had no occasion to judge it.
+        if excuses.is_empty()
+            && let Some(&checked) = checked
+            && checked < self.tally.runs
+        {
             excuses.push((Excuse::NoOccasion, self.tally.runs - checked));
         }
-        excuses.sort_shared_by_key(|(_, runs)| u64::MAX - runs);
+        excuses.sort_shared_by_key(|(_, runs)| std::cmp::Reverse(*runs));
         excuses
     }
 

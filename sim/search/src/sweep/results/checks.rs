@@ -66,31 +66,25 @@ pub struct TestedFile {
 impl Checks {
     pub(crate) fn of(system: &SystemDescription) -> Self {
         let mut names = Vec::new();
-        // Suspects have a section of their own, and would be listed as held here.
+        // Skip suspects: they have a section of their own, and would be listed as held here.
         for property in system.checked_properties().filter(|property| *property != Property::SUSPECT) {
             names.push(property.name().to_owned());
             let is_listed =
                 |rule: &&PropertyRule| !rule.is_whole_property() && applies(rule, &system.declaration);
             names.extend(PropertyRule::all_of(property).filter(is_listed).map(|rule| rule.name.to_owned()));
         }
-        let is_raft = system.shows_raft_state();
-        let program = program().to_owned();
-        let missing = system.declaration.missing_checks();
+        let server = system.declaration.server.as_ref();
         Self {
             names,
             expected_violations: BTreeMap::new(),
-            missing,
+            missing: system.declaration.missing_checks(),
             ruled_out: RuledOutFaults::of(&system.declaration),
-            keeps_order_of_names: system
-                .declaration
-                .server
-                .as_ref()
-                .is_some_and(|server| !server.posix_names),
+            keeps_order_of_names: server.is_some_and(|server| !server.posix_names),
             late_message_pairs: None,
             may_miss_message_kinds: false,
             situations: None,
-            is_raft,
-            program,
+            is_raft: system.shows_raft_state(),
+            program: program().to_owned(),
             programs: Vec::new(),
             files: BTreeSet::new(),
             images: system.images.clone(),
@@ -99,9 +93,10 @@ impl Checks {
 
     /// Counts the expected violations of one run.
     pub(crate) fn count(&mut self, report: &RunReport) {
-        let expected = report.violation.iter().filter(|_| report.verdict != Verdict::Violation);
+        // A violation was expected if it did not decide the verdict.
+        let expected = if report.verdict == Verdict::Violation { None } else { report.violation.as_ref() };
         let passed = report.reached.not_judged.passed.iter().copied();
-        for name in expected.flat_map(violated_names).chain(passed) {
+        for name in expected.into_iter().flat_map(violated_names).chain(passed) {
             *self.expected_violations.entry(name.to_owned()).or_default() += 1;
         }
     }
@@ -133,7 +128,8 @@ pub(crate) fn violated_names(found: &FoundViolation) -> impl Iterator<Item = &'s
 /// it by making a weaker promise.
 fn applies(checked: &PropertyRule, declaration: &Declaration) -> bool {
     let capabilities = &declaration.capabilities;
-    let needs = [
+    // Each rule that is not always listed, with the condition under which it is.
+    let conditions = [
         (rule::ELECTED_ONCE, capabilities.shows_raft_state()),
         (rule::HAS_LEADER, capabilities.shows_raft_state()),
         (rule::READ_IS_CONFIRMED, capabilities.shows_raft_state()),
@@ -146,7 +142,10 @@ fn applies(checked: &PropertyRule, declaration: &Declaration) -> bool {
         (rule::MEMBERS_SERVE, declaration.server.is_some() && declaration.has_clients),
         (rule::OLD_KEYS_CHANGE, declaration.has_keys()),
         (rule::SERVICES_RUN, declaration.has_services()),
-        (rule::HEALTH_CHECKS_PASS, declaration.roles.any_deployment(|it| it.checks_readiness)),
+        (
+            rule::HEALTH_CHECKS_PASS,
+            declaration.roles.any_deployment(|deployment| deployment.checks_readiness),
+        ),
         (rule::DRIVERS_END, declaration.has_machine()),
         (rule::CHECKS_END, declaration.has_machine()),
         // These are only switches. What they find is reported under the suite or the workload.
@@ -164,8 +163,8 @@ fn applies(checked: &PropertyRule, declaration: &Declaration) -> bool {
     let needs_stale_reads = checked.name == Rule::RegisterDiverged.name() && !promises.stale_register_reads;
     // Most violations of `no_panic` name no rule, so the runs cannot be counted by rule.
     let is_about_processes = rule::OF_PROCESSES.contains(&checked);
-    let lacks_need = needs.into_iter().any(|(rule, is_met)| rule == checked && !is_met);
-    !(is_waived || needs_stale_reads || is_about_processes || lacks_need)
+    let fails_condition = conditions.into_iter().any(|(rule, is_met)| rule == checked && !is_met);
+    !(is_waived || needs_stale_reads || is_about_processes || fails_condition)
 }
 
 #[cfg(test)]

@@ -79,14 +79,16 @@ impl Summary {
     /// Whether the runs amount to a random search. A single random run only repeats one seed, and `--exchanges` starts
     /// only the commands that it interrupts, so neither counts.
     fn extent(&self) -> Extent {
-        let is_random = |name: &str| Generator::named(name).is_some_and(|it| it.name != EACH_EXCHANGE.name);
+        let is_random =
+            |name: &str| Generator::named(name).is_some_and(|generator| generator.name != EACH_EXCHANGE.name);
         let random = self.scenarios.iter().filter(|figures| is_random(&figures.argument));
         let runs = random.map(|figures| figures.tally.runs).sum();
         if 1 < runs && self.shard.is_none() { Extent::Search { runs } } else { Extent::Selection }
     }
 
     fn has_accepted_violation(&self) -> bool {
-        0 < self.tally.known() || self.checks.as_ref().is_some_and(|it| !it.expected_violations.is_empty())
+        0 < self.tally.known()
+            || self.checks.as_ref().is_some_and(|checks| !checks.expected_violations.is_empty())
     }
 
     /// The gap for a search in which every run stopped at a known cause.

@@ -46,9 +46,12 @@ impl Handwritten {
         gaps.extend(unused.parts.iter().filter_map(|part| self.unsent_message_kind(*part, unused)));
         if self.is_deliberate {
             // In a single run with some fault, it depends on the seed which of the other faults find their target.
-            let parts = unused.parts.iter().filter(|part| {
-                1 < runs.count || !runs.have_fault || matches!(part, UnusedPart::NotShown(..))
-            });
+            // So only the expectations that check nothing are reported then.
+            let depends_on_seed = runs.count <= 1 && runs.have_fault;
+            let parts = unused
+                .parts
+                .iter()
+                .filter(|part| !depends_on_seed || matches!(part, UnusedPart::NotShown(..)));
             gaps.extend(parts.filter_map(|part| self.ineffective_part(*part, unused)));
             gaps.extend(self.stopped_before_faults(runs));
         }
@@ -77,7 +80,8 @@ impl Handwritten {
         let action = &self.scenario.timeline[position].action;
         let what = format!("no node sent a message for `{}`", action.text()?);
         let remedy = format!("Check its kind: {}", unused.instead_of_kind_in(action));
-        self.scenario.seeds.is_empty().then(|| self.gap(&what, &remedy))
+        let is_regression_test = !self.scenario.seeds.is_empty();
+        if is_regression_test { None } else { Some(self.gap(&what, &remedy)) }
     }
 
     /// The gap for a fault, rule or expectation without effect. A fault that the user's own programs held back, for

@@ -53,12 +53,16 @@ impl StoredSummary {
     /// Captures a summary. Fails if JSON would lose part of [`Reached`], some of whose fields are not serialized
     /// because they should stay empty in a sum.
     pub fn of(summary: &Summary) -> Result<Self, String> {
-        let reached = serde_json::to_vec(&summary.reached).and_then(|json| serde_json::from_slice(&json));
-        let reached = reached.ok().filter(|reached| *reached == summary.reached);
+        let read_back =
+            serde_json::to_vec(&summary.reached).and_then(|json| serde_json::from_slice::<Reached>(&json));
+        let reached = match read_back {
+            Ok(reached) if reached == summary.reached => reached,
+            _ => return Err("some of its counts cannot be stored, which is a bug in Seaworthy".to_owned()),
+        };
         let missed = summary.steps_of_missed_expectations.iter();
         Ok(Self {
             tally: ExactTally::of(&summary.tally),
-            reached: reached.ok_or("some of its counts cannot be stored, which is a bug in Seaworthy")?,
+            reached,
             coverage: summary.coverage.clone(),
             scenarios: summary.scenarios.iter().map(StoredFigures::of).collect(),
             undecided: summary.undecided.clone(),
@@ -101,20 +105,22 @@ impl StoredSummary {
             ..StoredFigures::default()
         };
         let stored = std::mem::replace(&mut self.scenarios, new.iter().map(without_runs).collect());
-        let place = |figures: StoredFigures| {
-            if figures.earlier.is_empty() {
-                return None;
-            }
-            let is_free =
-                |other: &StoredFigures| other.argument == figures.argument && other.earlier.is_empty();
-            let position = self.scenarios.iter().position(is_free).unwrap_or_else(|| {
-                self.scenarios.push(StoredFigures::default());
-                self.scenarios.len() - 1
-            });
+        stored.into_iter().map(|figures| self.place_earlier_runs(figures)).collect()
+    }
+
+    /// Puts the figures of an earlier version in the place of the same scenario, or at the end if the new plan lacks it.
+    /// Returns their position, or `None` if they have no runs and are dropped.
+    fn place_earlier_runs(&mut self, figures: StoredFigures) -> Option<usize> {
+        if figures.earlier.is_empty() {
+            return None;
+        }
+        let is_free = |other: &StoredFigures| other.argument == figures.argument && other.earlier.is_empty();
+        if let Some(position) = self.scenarios.iter().position(is_free) {
             self.scenarios[position] = figures;
-            Some(position)
-        };
-        stored.into_iter().map(place).collect()
+            return Some(position);
+        }
+        self.scenarios.push(figures);
+        Some(self.scenarios.len() - 1)
     }
 
     pub fn has_earlier_versions(&self) -> bool {
@@ -135,6 +141,7 @@ impl StoredSummary {
         summary.tally = self.tally.into_tally();
         summary.reached = self.reached;
         summary.coverage = self.coverage;
+        // Scenarios that only an earlier version ran come after those of the batches.
         for gone in self.scenarios.iter().skip(summary.scenarios.len()) {
             summary.scenarios.push(ScenarioFigures::without_runs(&gone.argument, &gone.argument));
         }
@@ -153,7 +160,7 @@ impl StoredSummary {
             runs.for_each(|run| run.set_unsupported(reason));
         }
         for (id, stored) in self.known_causes {
-            // The user may have reworded the reason.
+            // Keep the current reason, because the user may have reworded it.
             let cause = summary.known_causes.entry(id).or_default();
             *cause = KnownCause { reason: std::mem::take(&mut cause.reason), ..stored };
         }

@@ -90,14 +90,14 @@ pub struct Summary {
     #[serde(skip)]
     pub observed: Option<Arc<dyn Observed>>,
     /// Whether a new suspect makes the sweep fail, instead of leaving it undecided.
-    /// The distinct fingerprints so far.
     #[serde(skip)]
     pub fail_on_suspects: bool,
-    /// The hasher behind `fingerprint`.
+    /// The distinct fingerprints so far.
     #[serde(skip)]
     fingerprints: BTreeSet<u64>,
+    /// The hasher behind `fingerprint`.
     #[serde(skip)]
-    running: trace::fingerprint_hasher::FingerprintHasher,
+    hasher: trace::fingerprint_hasher::FingerprintHasher,
 }
 
 /// How many undecided runs are listed.
@@ -220,7 +220,7 @@ impl Summary {
             handwritten: Handwritten::of(source),
             ..ScenarioFigures::without_runs(source.name(), source.argument())
         });
-        let running = trace::fingerprint_hasher::FingerprintHasher::default();
+        let hasher = trace::fingerprint_hasher::FingerprintHasher::default();
         Self {
             schema_version: SCHEMA_VERSION,
             planned: runs(batches),
@@ -229,7 +229,7 @@ impl Summary {
             tally: Tally::default(),
             reached: Reached::default(),
             distinct_fingerprints: 0,
-            fingerprint: Fingerprint(running.value()),
+            fingerprint: Fingerprint(hasher.value()),
             speed: Speed::default(),
             cpu_seconds: CpuSeconds::new(),
             scenarios: scenarios.collect(),
@@ -249,7 +249,7 @@ impl Summary {
             observed: None,
             fail_on_suspects: false,
             fingerprints: BTreeSet::new(),
-            running,
+            hasher,
         }
     }
 
@@ -276,15 +276,8 @@ impl Summary {
         figures.tally.add(&tally);
         self.tally.add(&tally);
         let report = if let Outcome::Finished(report) = outcome { Some(report) } else { None };
-        if let Some(cutoff) = report.and_then(|report| report.cutoff) {
-            let scenario = figures.scenario.clone();
-            let argument = argument.to_owned();
-            // The list stays in the order of the batches, even if they take turns.
-            let so_far: u64 = self.scenarios[..=position].iter().map(|figures| figures.tally.cutoffs).sum();
-            let place = self.undecided.len().min(so_far as usize - 1);
-            let unsupported = report.filter(|_| place < UNDECIDED_KEPT).and_then(Self::unsupported_text);
-            self.undecided.insert(place, UndecidedRun { scenario, argument, seed, cutoff, unsupported });
-            self.undecided.truncate(UNDECIDED_KEPT);
+        if let Some(report) = report {
+            self.list_if_undecided(position, argument, seed, report);
         }
         if let Some(report) = report.filter(|report| report.verdict == Verdict::Expectation) {
             self.steps_of_missed_expectations.insert(report.fingerprint, report.steps);
@@ -295,6 +288,25 @@ impl Summary {
         if let Some(report) = report {
             self.count_reached(position, argument, report);
         }
+    }
+
+    /// Adds a run that has just been counted to the first undecided runs, if it is one of them.
+    fn list_if_undecided(&mut self, position: usize, argument: &str, seed: u64, report: &RunReport) {
+        let Some(cutoff) = report.cutoff else { return };
+        // Insert it after the undecided runs of this and earlier batches, so that the list stays in the order of the
+        // batches even if they take turns.
+        let up_to_this_run: u64 =
+            self.scenarios[..=position].iter().map(|figures| figures.tally.cutoffs).sum();
+        let place = self.undecided.len().min(up_to_this_run as usize - 1);
+        let run = UndecidedRun {
+            scenario: self.scenarios[position].scenario.clone(),
+            argument: argument.to_owned(),
+            seed,
+            cutoff,
+            unsupported: if place < UNDECIDED_KEPT { Self::unsupported_text(report) } else { None },
+        };
+        self.undecided.insert(place, run);
+        self.undecided.truncate(UNDECIDED_KEPT);
     }
 
     /// Recounts a failed run of the batch at `position` as another kind of failure. Its other counts stay the same.
@@ -315,22 +327,22 @@ impl Summary {
 
     /// Recomputes the fingerprint scenario by scenario, for runs that were counted in another order.
     pub fn hash_in_order(&mut self) {
-        self.running = Default::default();
-        self.fingerprint = Fingerprint(self.running.value());
+        self.hasher = Default::default();
+        self.fingerprint = Fingerprint(self.hasher.value());
         let scenarios = std::mem::take(&mut self.scenarios);
         scenarios.iter().flat_map(|figures| &figures.fingerprints).for_each(|run| self.hash(*run));
         self.scenarios = scenarios;
     }
 
     fn hash(&mut self, run: Option<Fingerprint>) {
-        // A run without a fingerprint also changes the hash.
-        self.running.word(0);
+        // Hash a separator for every run, so that a run without a fingerprint changes the hash too.
+        self.hasher.word(0);
         if let Some(Fingerprint(fingerprint)) = run {
             self.fingerprints.insert(fingerprint);
             self.distinct_fingerprints = self.fingerprints.len();
-            self.running.word(fingerprint);
+            self.hasher.word(fingerprint);
         }
-        self.fingerprint = Fingerprint(self.running.value());
+        self.fingerprint = Fingerprint(self.hasher.value());
     }
 
     /// Adds what the runs have shown, and notes whether the list of log lines is incomplete.
@@ -363,6 +375,7 @@ impl Tally {
                 operations: report.operations,
                 elections: report.elections,
                 faults: report.faults.clone(),
+                // This lists all enabled faults. `add` drops those that have happened.
                 never_fired: tree_of(report.enabled_faults.iter().map(|kind| (kind.name(), 1))),
                 ..one
             },

@@ -61,7 +61,9 @@ impl Summary {
                 _ => None,
             });
             checks.files.extend(opened);
-            checks.files.extend(system_file(&**files, program).filter(|_| system.is_file()));
+            if system.is_file() {
+                checks.files.extend(system_file(&**files, program));
+            }
         }
     }
 }

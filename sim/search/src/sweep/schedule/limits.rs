@@ -67,7 +67,11 @@ impl Limits<'_> {
                 if R::has_failed(&run) {
                     first_failures.add(number);
                 }
-                runs.show(&run, first_failures.numbers.len() as u64, first_failures.is_sure_of(number));
+                runs.show(
+                    &run,
+                    first_failures.numbers.len() as u64,
+                    first_failures.will_surely_count(number),
+                );
             }
             Some(run)
         };
@@ -76,11 +80,12 @@ impl Limits<'_> {
         run_parallel_while(total, threads, &may_start, &work, &mut |_, run| {
             let Some(run) = run else { return ControlFlow::Continue(()) };
             failed += u64::from(R::has_failed(&run));
-            // Counting a failure repeats its run, and the later runs would take cores from that.
-            if failed == failures.get() {
+            let has_reached_limit = failed == failures.get();
+            // End the later runs before counting the last failure. Counting repeats its run, and they would take its cores.
+            if has_reached_limit {
                 end_started_runs();
             }
-            let is_last = count(run).is_break() || failed == failures.get();
+            let is_last = count(run).is_break() || has_reached_limit;
             if is_last || is_time_up() {
                 end_started_runs();
             }
@@ -107,9 +112,10 @@ impl FirstFailures {
     }
 
     /// Whether this run will be counted even if all unfinished earlier runs fail.
-    fn is_sure_of(&self, number: u64) -> bool {
-        let failed = self.numbers.len() - self.numbers.range(number..).count();
-        ((failed + self.open.range(..number).count()) as u64) < self.limit
+    fn will_surely_count(&self, number: u64) -> bool {
+        let failed_earlier = self.numbers.len() - self.numbers.range(number..).count();
+        let unfinished_earlier = self.open.range(..number).count();
+        ((failed_earlier + unfinished_earlier) as u64) < self.limit
     }
 
     fn note_end(&mut self, number: u64) {
@@ -215,13 +221,13 @@ mod tests {
         let mut first_failures = FirstFailures { limit: 2, ..FirstFailures::default() };
         first_failures.note_end(3);
         first_failures.add(3);
-        let mut sure = vec![first_failures.is_sure_of(3)];
+        let mut sure = vec![first_failures.will_surely_count(3)];
         for (number, fails) in [(1, false), (0, true), (2, false)] {
             first_failures.note_end(number);
             if fails {
                 first_failures.add(number);
             }
-            sure.push(first_failures.is_sure_of(3));
+            sure.push(first_failures.will_surely_count(3));
         }
         assert_eq!(sure, [false, false, false, true]);
     }

@@ -78,10 +78,10 @@ pub(crate) fn run_parallel_while<T: Send>(
         // This closes the queue even if the consumer panics, so that the threads end.
         let _closing = CloseOnDrop(&queue);
         workers.start(scope, 0, sender);
-        in_order(&receiver, pause, &mut |index| {
+        consume_in_order(&receiver, pause, &mut |index| {
             let result = results.lock().expect(NEVER_POISONED).remove(&index)?;
             let flow = consume(index, result);
-            queue.consumed(index + 1);
+            queue.note_consumed(index + 1);
             Some(flow)
         });
     });
@@ -100,18 +100,21 @@ impl Workers<'_> {
     /// to wait.
     fn start<'scope>(&'scope self, scope: &'scope Scope<'scope, '_>, job: u64, ended: mpsc::Sender<()>) {
         let Self { queue, threads, may_start, task } = *self;
-        if queue.total.min(threads.jobs.get() as u64) <= job {
+        let threads_needed = queue.total.min(threads.jobs.get() as u64);
+        if threads_needed <= job {
             return;
         }
         spawn_job(scope, job, move || {
-            // A thread ends only if no number is left for the others either.
+            // Close the queue when this thread ends, which happens only if no number is left for the others either.
             let _closing = CloseOnDrop(queue);
+            // Only the second thread has to wait out the delay, since it starts the later ones.
             queue.wait_while_open(if job == 1 { threads.delay } else { Duration::ZERO });
-            if !self.gets_core(job, Need::Idle) {
+            if !self.wait_for_core(job, Need::Idle) {
                 return;
             }
             self.start(scope, job + 1, ended.clone());
-            let next_task = |need| if self.gets_core(job, need) { queue.take(need, may_start) } else { None };
+            let next_task =
+                |need| if self.wait_for_core(job, need) { queue.take(need, may_start) } else { None };
             run_tasks(&next_task, &|index| {
                 task(index);
                 ended.send(()).expect("the receiver lasts as long as the threads");
@@ -120,7 +123,7 @@ impl Workers<'_> {
     }
 
     /// Whether the thread `job` may begin new work. An idle thread waits for that, unless the queue is closed meanwhile.
-    fn gets_core(&self, job: u64, need: Need) -> bool {
+    fn wait_for_core(&self, job: u64, need: Need) -> bool {
         while (self.threads.free_cores)().get() as u64 <= job {
             if need == Need::Additional || !self.queue.wait_while_open(WAIT_FOR_CORE) {
                 return false;
@@ -152,20 +155,23 @@ pub(crate) fn spawn_job<'scope>(
 
 /// Calls `consume` with each index in turn. If it returns `None`, that result is not ready yet, and the call is retried
 /// later.
-fn in_order(
+fn consume_in_order(
     receiver: &mpsc::Receiver<()>,
     pause: Duration,
     consume: &mut dyn FnMut(u64) -> Option<ControlFlow<()>>,
 ) {
     let mut next = 0;
-    let wait = |consumed| {
-        if COLLECTS_AFTER <= consumed {
-            // The scope ends the pause when its last thread ends.
-            std::thread::park_timeout(pause);
+    loop {
+        if receiver.try_recv().is_err() {
+            if COLLECTS_AFTER <= next {
+                // Let some results collect. The scope ends this pause when its last thread ends.
+                std::thread::park_timeout(pause);
+            }
+            let have_threads_ended = receiver.recv().is_err();
+            if have_threads_ended {
+                return;
+            }
         }
-        receiver.recv()
-    };
-    while receiver.try_recv().or_else(|_| wait(next)).is_ok() {
         while let Some(flow) = consume(next) {
             if flow.is_break() {
                 return;
@@ -205,13 +211,13 @@ impl Queue {
     /// Takes the next number, or returns `None` if there is none. Only an idle thread waits for the consumer to catch
     /// up.
     fn take(&self, need: Need, may_start: &dyn Fn(u64) -> bool) -> Option<u64> {
-        let too_far = |state: &mut QueueState| !state.closed && state.next >= state.consumed + AHEAD_MAX;
+        let must_wait = |state: &mut QueueState| !state.closed && state.next >= state.consumed + AHEAD_MAX;
         let state = self.state.lock().expect(NEVER_POISONED);
         let ahead_max = AHEAD_MAX.min(INTERLEAVED_AHEAD_MIN + 2 * state.consumed);
         if need == Need::Additional && state.next >= state.consumed + ahead_max {
             return None;
         }
-        let mut state = self.moved.wait_while(state, too_far).expect(NEVER_POISONED);
+        let mut state = self.moved.wait_while(state, must_wait).expect(NEVER_POISONED);
         if state.closed || state.next == self.total || !may_start(state.next) {
             return None;
         }
@@ -229,9 +235,11 @@ impl Queue {
     }
 
     /// Records the consumer's progress, and wakes any threads that were waiting for it.
-    fn consumed(&self, count: u64) {
+    fn note_consumed(&self, count: u64) {
         let mut state = self.state.lock().expect(NEVER_POISONED);
-        if std::mem::replace(&mut state.consumed, count) + AHEAD_MAX <= state.next {
+        let may_have_waiting_threads = state.consumed + AHEAD_MAX <= state.next;
+        state.consumed = count;
+        if may_have_waiting_threads {
             self.moved.notify_all();
         }
     }

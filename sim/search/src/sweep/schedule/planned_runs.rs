@@ -8,7 +8,9 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 /// The scenarios and the seeds of all shards together.
-pub struct PlannedRuns(Vec<(Source, PlannedBatch)>);
+pub struct PlannedRuns {
+    batches: Vec<(Source, PlannedBatch)>,
+}
 
 impl PlannedRuns {
     /// Plans these seeds for each source. Every source must have at least one run.
@@ -17,7 +19,7 @@ impl PlannedRuns {
             let batch = PlannedBatch::of(&source, &seeds);
             (source, batch)
         };
-        Self(requested.into_iter().map(planned).collect())
+        Self { batches: requested.into_iter().map(planned).collect() }
     }
 
     /// Keeps at most `runs` runs, and returns the number of sources that get none.
@@ -25,10 +27,11 @@ impl PlannedRuns {
     /// An application's first faults get their opening runs. Then every other source gets one run, generators first,
     /// and all sources take turns at the rest. A larger limit therefore only adds runs.
     pub fn limit(&mut self, runs: u64) -> u64 {
-        let sources = self.0.len() as u64;
-        let is_opening = |position: &usize| self.0[*position].0.is_of_generator(&FIRST_FAULTS);
-        let (opening, mut others): (Vec<_>, Vec<_>) = (0..self.0.len()).partition(is_opening);
-        let mut available = Vec::from_iter(self.0.iter().map(|(_, batch)| batch.all_seeds().len()));
+        let count_before = self.batches.len() as u64;
+        let sources = Vec::from_iter(self.batches.iter().map(|(source, _)| source));
+        let is_opening = |position: &usize| sources[*position].is_of_generator(&FIRST_FAULTS);
+        let (opening, mut others): (Vec<_>, Vec<_>) = (0..self.batches.len()).partition(is_opening);
+        let mut available = Vec::from_iter(self.batches.iter().map(|(_, batch)| batch.all_seeds().len()));
         let opening_runs: u64 =
             opening.iter().map(|position| available[*position].min(FIRST_FAULTS_AT_ONCE)).sum();
 
@@ -36,28 +39,28 @@ impl PlannedRuns {
         for position in &others {
             available[*position] -= 1;
         }
-        let is_fixed = |position: usize| matches!(self.0[position].0, Source::Fixed { .. });
+        let is_fixed = |position: usize| matches!(sources[position], Source::Fixed { .. });
         others.sort_shared_by_key(|position| (is_fixed(*position), *position));
         others.truncate(usize::try_from(runs.saturating_sub(opening_runs)).unwrap_or(usize::MAX));
 
         // Deal out the remaining runs in turns.
-        let turns = Turns::of(self.0.iter().map(|(source, _)| source)).within(&available);
+        let turns = Turns::of(sources.into_iter()).within(&available);
         let mut counts = turns.counts(runs - others.len() as u64, &available);
         for position in &others {
             counts[*position] += 1;
         }
-        for ((source, batch), count) in self.0.iter_mut().zip(counts) {
+        for ((source, batch), count) in self.batches.iter_mut().zip(counts) {
             batch.limit(count, source.listed_seeds());
         }
-        self.0.retain(|(_, batch)| !batch.all_seeds().is_empty());
-        sources - self.0.len() as u64
+        self.batches.retain(|(_, batch)| !batch.all_seeds().is_empty());
+        count_before - self.batches.len() as u64
     }
 
     /// Deals the runs to the shards across all batches. If the seed alone decided, all single-run batches would go to
     /// one shard.
     pub fn balance_shards(&mut self) {
         let mut turn = 0_u64;
-        for (_, batch) in &mut self.0 {
+        for (_, batch) in &mut self.batches {
             batch.first_turn = Some(turn);
             turn = turn.wrapping_add(batch.all_seeds().len());
         }
@@ -69,11 +72,11 @@ impl PlannedRuns {
             source: source.clone(),
             seeds: planned.seeds_in(shard),
         };
-        self.0.iter().map(batch).collect()
+        self.batches.iter().map(batch).collect()
     }
 
     pub fn to_plan(&self) -> Vec<PlannedBatch> {
-        self.0.iter().map(|(_, batch)| batch.clone()).collect()
+        self.batches.iter().map(|(_, batch)| batch.clone()).collect()
     }
 }
 

@@ -22,8 +22,8 @@ impl Shard {
         self.of
     }
 
-    /// Converts dealing by turn into dealing by seed. If `seed` has this `turn` and each later seed has the next, this
-    /// shard runs the seeds that would normally belong to the returned shard.
+    /// For runs that are divided among the shards by their turn instead of their seed: the shard whose seeds this shard
+    /// then runs, given that `seed` has this `turn` and each later seed has the next.
     pub(crate) fn by_seed(self, turn: u64, seed: u64) -> Self {
         let own_index = i128::from(self.number.get() - 1);
         let offset = i128::from(seed) - i128::from(turn);
@@ -53,8 +53,8 @@ impl FromStr for Shard {
 
     fn from_str(text: &str) -> Result<Self, ShardError> {
         let (number, of) = text.split_once('/').ok_or(ShardError::Form)?;
-        let digits = |text: &str| text.bytes().all(|byte| byte.is_ascii_digit());
-        if !digits(number) || !digits(of) {
+        let is_all_digits = |text: &str| text.bytes().all(|byte| byte.is_ascii_digit());
+        if !is_all_digits(number) || !is_all_digits(of) {
             return Err(ShardError::Form);
         }
         let number: u64 = number.parse().map_err(|_| ShardError::Form)?;
@@ -88,6 +88,7 @@ impl<'de> Deserialize<'de> for Shard {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Seeds {
     listed: Vec<u64>,
+    /// The range has `count` seeds, which begin at `first` and are `step` apart.
     first: u64,
     step: NonZeroU64,
     count: u64,
@@ -151,7 +152,8 @@ impl Seeds {
     }
 
     fn last_of_range(&self) -> Option<u64> {
-        self.first.checked_add(self.count.checked_sub(1)?.checked_mul(self.step.get())?)
+        let last_position = self.count.checked_sub(1)?;
+        self.first.checked_add(last_position.checked_mul(self.step.get())?)
     }
 
     pub(crate) fn contains(&self, seed: u64) -> bool {
@@ -159,8 +161,8 @@ impl Seeds {
     }
 
     fn range_contains(&self, seed: u64) -> bool {
-        let position = seed.checked_sub(self.first);
-        position.is_some_and(|ahead| ahead % self.step == 0 && ahead / self.step < self.count)
+        let Some(distance) = seed.checked_sub(self.first) else { return false };
+        distance % self.step == 0 && distance / self.step < self.count
     }
 
     /// Number of seeds.
@@ -180,7 +182,7 @@ impl Seeds {
     pub fn at(&self, position: u64) -> u64 {
         assert!(position < self.len(), "position {position} is out of range: there are {} seeds", self.len());
         match position.checked_sub(self.listed.len() as u64) {
-            Some(position) => self.first + position * self.step.get(),
+            Some(position_in_range) => self.first + position_in_range * self.step.get(),
             None => self.listed[position as usize],
         }
     }

@@ -34,8 +34,16 @@ const FIXED_PER_SEED: usize = 4;
 pub(crate) struct Turns {
     /// For each source, its runs per round.
     pub(crate) shares: Vec<u64>,
-    /// For each run of a round, the position of its source, and its number among that source's runs in the round.
-    round: Vec<(usize, u64)>,
+    round: Vec<Slot>,
+}
+
+/// One run of a round.
+#[derive(Clone, Copy, Debug)]
+struct Slot {
+    /// The position of the run's source.
+    source: usize,
+    /// The run's number among that source's runs in the round.
+    number: u64,
 }
 
 /// Rounds that become shorter as their sources run out of seeds.
@@ -49,7 +57,7 @@ struct Stage {
     /// The index of the stage's first run among all runs.
     first_index: u64,
     first_round: u64,
-    round: Vec<(usize, u64)>,
+    round: Vec<Slot>,
 }
 
 impl Turns {
@@ -57,6 +65,7 @@ impl Turns {
         let mut fixed = Vec::new();
         let mut short = Vec::new();
         let mut long = Vec::new();
+        // The runs for a system file, each as its place in the round and the position of its source.
         let mut spread = Vec::new();
         let mut first_long_runs = (FIRST_LONG_RUN..).step_by(LONG_RUNS_APART as usize);
         let shares = vec![0; sources.len()];
@@ -64,15 +73,16 @@ impl Turns {
             match source {
                 Source::Fixed { .. } => fixed.push(position),
                 Source::Generated(random) if random.is_surveyed() => {
-                    let first = if random.comes_first() { None } else { first_long_runs.next() };
-                    let place = |number: u64| {
-                        if source.is_of_generator(&FIRST_FAULTS) {
+                    let first_place =
+                        if random.comes_first() { 0 } else { first_long_runs.next().unwrap_or(0) };
+                    for number in 0..random.share() {
+                        let place = if source.is_of_generator(&FIRST_FAULTS) {
                             number.saturating_sub(FIRST_FAULTS_AT_ONCE - 1) * FIRST_FAULTS_APART
                         } else {
-                            first.unwrap_or(0) + number * RUNS_PER_SEED / random.share()
-                        }
-                    };
-                    spread.extend((0..random.share()).map(|number| (place(number), position)));
+                            first_place + number * RUNS_PER_SEED / random.share()
+                        };
+                        spread.push((place, position));
+                    }
                 }
                 Source::Generated(random) if random.comes_first() => {
                     short.push((position, 0..random.share()))
@@ -84,19 +94,11 @@ impl Turns {
             }
         }
         spread.sort_shared();
-        let short =
-            Vec::from_iter(in_turns(&short).into_iter().chain(spread.iter().map(|(_, position)| *position)));
-        let long = in_turns(&long);
-        let seeds_per_round = fixed.len().div_ceil(FIXED_PER_SEED).max(1);
-        let random = [&short[..], &long].concat().repeat(seeds_per_round);
-        let later = &random[short.len()..];
-        // After the short runs, fixed and random scenarios alternate, so that many fixed ones do not delay the
-        // generators.
-        let alternating = (0..fixed.len().max(later.len()))
-            .flat_map(|place| fixed.get(place).into_iter().chain(later.get(place)));
+        let mut opening_runs = in_turns(&short);
+        opening_runs.extend(spread.iter().map(|(_, position)| *position));
         let mut turns = Self { shares, round: Vec::new() };
-        for &source in short.iter().chain(alternating) {
-            turns.round.push((source, turns.shares[source]));
+        for source in order_of_round(&opening_runs, &in_turns(&long), &fixed) {
+            turns.round.push(Slot { source, number: turns.shares[source] });
             turns.shares[source] += 1;
         }
         turns
@@ -104,7 +106,7 @@ impl Turns {
 
     /// Rounds of one run, for a single source.
     pub(crate) fn single() -> Self {
-        Self { shares: vec![1], round: vec![(0, 0)] }
+        Self { shares: vec![1], round: vec![Slot { source: 0, number: 0 }] }
     }
 
     pub(crate) fn runs_per_round(&self) -> u64 {
@@ -116,37 +118,66 @@ impl Turns {
     pub(crate) fn locate(&self, first: u64, index: u64) -> (usize, u64) {
         let round = first + index / self.runs_per_round();
         let place = index % self.runs_per_round();
-        self.in_round(round, self.round[place as usize])
+        let slot = self.round[place as usize];
+        (slot.source, self.run_number(round, slot))
     }
 
-    fn in_round(&self, round: u64, (source, place): (usize, u64)) -> (usize, u64) {
-        (source, round.saturating_mul(self.shares[source]).saturating_add(place))
+    /// The number that the run in this round and slot has among all runs of its source.
+    fn run_number(&self, round: u64, slot: Slot) -> u64 {
+        round.saturating_mul(self.shares[slot.source]).saturating_add(slot.number)
+    }
+
+    /// How many runs each source gets in the first `rounds` rounds, if it has no more than `lengths` gives it.
+    fn runs_in_rounds(&self, rounds: u64, lengths: &[u64]) -> Vec<u64> {
+        let sources = self.shares.iter().zip(lengths);
+        sources.map(|(share, length)| rounds.saturating_mul(*share).min(*length)).collect()
     }
 
     /// The order from the first round on, if each source has only as many runs as `lengths` gives it.
     pub(crate) fn within(self, lengths: &[u64]) -> FiniteTurns {
-        // A source has some of its runs in its last round, and none after that.
+        // A source has only some of its runs in its last round and none in the next, so a stage begins at both.
         let last_rounds =
             lengths.iter().zip(&self.shares).filter_map(|(length, share)| length.checked_div(*share));
         let mut first_rounds = BTreeSet::from([0]);
         first_rounds.extend(last_rounds.flat_map(|round| [round, round.saturating_add(1)]));
         let stage = |first_round: u64| {
-            let done = |(share, length): (&u64, &u64)| first_round.saturating_mul(*share).min(*length);
-            let first_index = self.shares.iter().zip(lengths).map(done).fold(0, u64::saturating_add);
+            let first_index =
+                self.runs_in_rounds(first_round, lengths).into_iter().fold(0, u64::saturating_add);
             let mut round = self.round.clone();
-            round.retain(|run| self.in_round(first_round, *run).1 < lengths[run.0]);
+            round.retain(|slot| self.run_number(first_round, *slot) < lengths[slot.source]);
             Stage { first_index, first_round, round }
         };
         FiniteTurns { stages: first_rounds.into_iter().map(stage).collect(), turns: self }
     }
 }
 
+/// The source of each run of a round. `opening` and `long` list the sources of one seed's random runs.
+fn order_of_round(opening: &[usize], long: &[usize], fixed: &[usize]) -> Vec<usize> {
+    let seeds_per_round = fixed.len().div_ceil(FIXED_PER_SEED).max(1);
+    let random = [opening, long].concat().repeat(seeds_per_round);
+    let later_random = &random[opening.len()..];
+    let mut order = opening.to_vec();
+    // After the opening, fixed and random scenarios alternate, so that many fixed ones do not delay the generators.
+    for place in 0..fixed.len().max(later_random.len()) {
+        order.extend(fixed.get(place));
+        order.extend(later_random.get(place));
+    }
+    order
+}
+
 /// Interleaves sources, and returns their positions in the order of their runs. Each gets one run in every turn of its
 /// range.
 fn in_turns(sources: &[(usize, Range<u64>)]) -> Vec<usize> {
-    let of_turn =
-        |turn| sources.iter().filter(move |(_, own)| own.contains(&turn)).map(|(position, _)| *position);
-    (0..sources.iter().map(|(_, own)| own.end).max().unwrap_or(0)).flat_map(of_turn).collect()
+    let turn_count = sources.iter().map(|(_, turns)| turns.end).max().unwrap_or(0);
+    let mut order = Vec::new();
+    for turn in 0..turn_count {
+        for (position, turns) in sources {
+            if turns.contains(&turn) {
+                order.push(*position);
+            }
+        }
+    }
+    order
 }
 
 impl FiniteTurns {
@@ -155,12 +186,14 @@ impl FiniteTurns {
         let stage = self.stage_of(runs);
         let offset = runs - stage.first_index;
         let length = stage.round.len() as u64;
-        let Some(rounds) = offset.checked_div(length) else { return lengths.to_vec() };
-        let done =
-            |(share, most): (&u64, &u64)| (stage.first_round + rounds).saturating_mul(*share).min(*most);
-        let mut counts = Vec::from_iter(self.turns.shares.iter().zip(lengths).map(done));
-        for (source, _) in &stage.round[..(offset % length) as usize] {
-            counts[*source] += 1;
+        if length == 0 {
+            // Every source has run out.
+            return lengths.to_vec();
+        }
+        let whole_rounds = stage.first_round + offset / length;
+        let mut counts = self.turns.runs_in_rounds(whole_rounds, lengths);
+        for slot in &stage.round[..(offset % length) as usize] {
+            counts[slot.source] += 1;
         }
         counts
     }
@@ -174,7 +207,9 @@ impl FiniteTurns {
         let stage = self.stage_of(index);
         let offset = index - stage.first_index;
         let length = stage.round.len() as u64;
-        self.turns.in_round(stage.first_round + offset / length, stage.round[(offset % length) as usize])
+        let round = stage.first_round + offset / length;
+        let slot = stage.round[(offset % length) as usize];
+        (slot.source, self.turns.run_number(round, slot))
     }
 }
 

@@ -32,12 +32,13 @@ pub fn merge(results: &[(String, ShardResult)]) -> Result<(&Plan, Summary), Vec<
     for (position, batch) in plan.batches.iter().enumerate() {
         let mut figures = merge_scenario(&shards, position, batch);
         whole.tally.add(&figures.tally);
-        // The failures of a shard are in the order of the scenarios.
+        // A shard lists its failures in the order of the scenarios, so its next ones belong to this scenario.
         let first = whole.failures.len();
         for (result, failures) in shards.iter().zip(&mut failures) {
             let failed = result.summary.scenarios[position].tally.failed();
             whole.failures.extend(failures.take(failed as usize).cloned());
         }
+        // Sort the failures and their run numbers alike, as an unsharded sweep would have listed them.
         let orders = whole.failures[first..].iter().map(|failure| batch.order(failure.seed));
         let mut failed_runs = Vec::from_iter(orders.zip(figures.failed_runs));
         failed_runs.sort_shared();
@@ -50,23 +51,7 @@ pub fn merge(results: &[(String, ShardResult)]) -> Result<(&Plan, Summary), Vec<
     whole.set_observed(observed::merged(shards.iter().map(|result| result.summary.observed.clone())));
     let mut slowest = Duration::ZERO;
     for ShardResult { summary, .. } in shards {
-        whole.planned = whole.planned.saturating_add(summary.planned);
-        whole.reached.add(&summary.reached);
-        whole.interrupted |= summary.interrupted;
-        whole.stopped_undecided |= summary.stopped_undecided;
-        // A shard does not record its `--max-failures`, but without a time limit nothing else stops it unannounced.
-        let is_cut_short = summary.tally.runs < summary.planned && plan.time_limit.is_none();
-        whole.reached_max_failures |= is_cut_short && !summary.interrupted && summary.early_stop().is_none();
-        whole.changed_files.extend(summary.changed_files.iter().cloned());
-        whole.explanations.extend(summary.explanations.clone());
-        whole.steps_of_missed_expectations.extend(&summary.steps_of_missed_expectations);
-        for (id, cause) in &summary.known_causes {
-            whole.known_causes.entry(id.clone()).or_default().add(cause);
-        }
-        whole.undecided.extend_from_slice(&summary.undecided);
-        if let Some(coverage) = &summary.coverage {
-            whole.coverage.get_or_insert_default().add(coverage.clone());
-        }
+        add_sweep_totals(&mut whole, summary, plan);
         slowest = slowest.max(Duration::try_from_secs_f64(summary.speed.wall_seconds).unwrap_or_default());
     }
     whole.undecided.sort_by_cached_key(|run| {
@@ -77,6 +62,27 @@ pub fn merge(results: &[(String, ShardResult)]) -> Result<(&Plan, Summary), Vec<
     whole.hash_in_order();
     whole.set_wall_time(slowest);
     Ok((plan, whole))
+}
+
+/// Adds the parts of a shard's summary that belong to no single scenario.
+fn add_sweep_totals(whole: &mut Summary, summary: &Summary, plan: &Plan) {
+    whole.planned = whole.planned.saturating_add(summary.planned);
+    whole.reached.add(&summary.reached);
+    whole.interrupted |= summary.interrupted;
+    whole.stopped_undecided |= summary.stopped_undecided;
+    // A shard does not record its `--max-failures`, but without a time limit nothing else stops it unannounced.
+    let is_cut_short = summary.tally.runs < summary.planned && plan.time_limit.is_none();
+    whole.reached_max_failures |= is_cut_short && !summary.interrupted && summary.early_stop().is_none();
+    whole.changed_files.extend(summary.changed_files.iter().cloned());
+    whole.explanations.extend(summary.explanations.clone());
+    whole.steps_of_missed_expectations.extend(&summary.steps_of_missed_expectations);
+    for (id, cause) in &summary.known_causes {
+        whole.known_causes.entry(id.clone()).or_default().add(cause);
+    }
+    whole.undecided.extend_from_slice(&summary.undecided);
+    if let Some(coverage) = &summary.coverage {
+        whole.coverage.get_or_insert_default().add(coverage.clone());
+    }
 }
 
 /// Appends the scenarios that only earlier versions ran, which may differ between shards. `failures` holds each shard's
@@ -92,7 +98,7 @@ fn add_former_scenarios(
             let (sum, all_failures) = former.get_or_insert_with(&figures.argument, || {
                 (ScenarioFigures::without_runs(&figures.scenario, &figures.argument), Vec::new())
             });
-            add_figures(sum, figures, (shards, shard));
+            add_figures(sum, figures, shards, shard);
             sum.fingerprints.extend(&figures.fingerprints);
             all_failures.extend(failures.by_ref().take(figures.tally.failed() as usize).cloned());
         }
@@ -105,11 +111,7 @@ fn add_former_scenarios(
 }
 
 /// Adds one shard's figures for a scenario to `sum`, apart from their fingerprints.
-fn add_figures(
-    sum: &mut ScenarioFigures,
-    figures: &ScenarioFigures,
-    (shards, shard): (&[&ShardResult], usize),
-) {
+fn add_figures(sum: &mut ScenarioFigures, figures: &ScenarioFigures, shards: &[&ShardResult], shard: usize) {
     sum.failed_runs.extend(figures.failed_runs.iter().map(|number| runs_before(shards, shard, *number)));
     sum.tally.add(&figures.tally);
     sum.earlier.extend_from_slice(&figures.earlier);
@@ -122,9 +124,9 @@ fn merge_scenario(shards: &[&ShardResult], position: usize, batch: &PlannedBatch
     let mut runs = Vec::new();
     for (shard, result) in shards.iter().enumerate() {
         let figures = &result.summary.scenarios[position];
-        add_figures(&mut sum, figures, (shards, shard));
-        // A shard that has stopped early may lack some runs, and an earlier version may have made more. That only changes the
-        // order in which they are hashed.
+        add_figures(&mut sum, figures, shards, shard);
+        // Pair each fingerprint with its planned seed. If an earlier version has made more runs, the extra ones get the
+        // highest seed, which only affects the order in which they are hashed.
         let seeds = batch.seeds_of(result.shard);
         runs.extend(seeds.iter().chain(iter::repeat(u64::MAX)).zip(&figures.fingerprints));
     }
@@ -144,7 +146,8 @@ fn merge_scenario(shards: &[&ShardResult], position: usize, batch: &PlannedBatch
 /// taking turns.
 fn runs_before(shards: &[&ShardResult], shard: usize, number: u64) -> u64 {
     let before = |(other, result): (usize, &&ShardResult)| {
-        result.summary.tally.runs.min(number + u64::from(other < shard))
+        let turns_taken = if other < shard { number + 1 } else { number };
+        result.summary.tally.runs.min(turns_taken)
     };
     shards.iter().enumerate().map(before).sum()
 }
@@ -153,7 +156,8 @@ fn runs_before(shards: &[&ShardResult], shard: usize, number: u64) -> u64 {
 fn one_of_each(results: &[(String, ShardResult)]) -> Result<Vec<&ShardResult>, Vec<String>> {
     // The majority is the reference, so that a leftover from another sweep is blamed even if it is the first file.
     let has_majority = |(_, one): &&(String, ShardResult)| {
-        results.len() < 2 * results.iter().filter(|(_, other)| difference(one, other).is_none()).count()
+        let agreeing = results.iter().filter(|(_, other)| difference(one, other).is_none()).count();
+        results.len() < 2 * agreeing
     };
     let Some((reference_file, reference)) = results.iter().find(has_majority).or(results.first()) else {
         return Err(vec!["there is no result to merge".into()]);
@@ -172,7 +176,9 @@ fn one_of_each(results: &[(String, ShardResult)]) -> Result<Vec<&ShardResult>, V
     let mut missing = (1..=of).filter(|number| !found.contains_key(number));
     let mut named: Vec<String> =
         missing.by_ref().take(MISSING_NAMED).map(|number| number.to_string()).collect();
-    named.extend(missing.next().map(|_| "…".to_owned()));
+    if missing.next().is_some() {
+        named.push("…".to_owned());
+    }
     match &named[..] {
         [] => {}
         [only] => problems.push(format!("shard {only}/{of} is missing")),
@@ -190,7 +196,7 @@ fn one_of_each(results: &[(String, ShardResult)]) -> Result<Vec<&ShardResult>, V
 fn different_systems(shards: &[(&String, &ShardResult)]) -> Vec<String> {
     let mut problems = Vec::new();
     let mut accepted: Vec<(&String, &Checks)> = Vec::new();
-    let mut all_files = Vec::new();
+    let mut union_of_programs = Vec::new();
     for (file, result) in shards {
         let Some(checks) = &result.summary.checks else { continue };
         let contradiction = |(other, earlier): &(&String, &Checks)| {
@@ -199,18 +205,18 @@ fn different_systems(shards: &[(&String, &ShardResult)]) -> Vec<String> {
             (!phrases.is_empty())
                 .then(|| format!("{file} tested a different system than {other}: {}", phrases.join("; ")))
         };
-        // Comparing all pairs would be slow for thousands of shards, so that happens only after a mismatch with their
-        // union.
-        let matches_union = program_differences(&all_files, &checks.programs).is_empty();
-        let compared = if matches_union { 1 } else { usize::MAX };
+        // Comparing all pairs would be slow for thousands of shards. So if this shard agrees with the union of the
+        // accepted ones, compare it only with the first of them.
+        let matches_union = program_differences(&union_of_programs, &checks.programs).is_empty();
+        let compared = if matches_union { 1 } else { accepted.len() };
         if let Some(problem) = accepted.iter().take(compared).find_map(contradiction) {
             problems.push(problem);
             continue;
         }
         if accepted.is_empty() {
-            all_files.clone_from(&checks.programs);
+            union_of_programs.clone_from(&checks.programs);
         }
-        all_files.iter_mut().zip(&checks.programs).for_each(|(all, own)| all.add(own));
+        union_of_programs.iter_mut().zip(&checks.programs).for_each(|(all, own)| all.add(own));
         accepted.push((file, checks));
     }
     problems
@@ -220,7 +226,8 @@ fn different_systems(shards: &[(&String, &ShardResult)]) -> Vec<String> {
 fn difference(one: &ShardResult, other: &ShardResult) -> Option<String> {
     let ours = one.shard.of;
     let theirs = other.shard.of;
-    one.plan
-        .difference(&other.plan)
-        .or_else(|| (ours != theirs).then(|| format!("it is one of {theirs} shards, not of {ours}")))
+    match one.plan.difference(&other.plan) {
+        None if ours != theirs => Some(format!("it is one of {theirs} shards, not of {ours}")),
+        of_plans => of_plans,
+    }
 }

@@ -12,6 +12,10 @@ use serde_json::Value;
 use serde_json::value::RawValue;
 use std::time::Duration;
 
+/// The keys of a result whose numbers are added up when the shards are merged.
+const SUMMED_FIELDS: [&str; 6] =
+    ["scenarios", "coverage", "runs_by_scenario", "marks", "fault_points_asked", "fault_points_fired"];
+
 /// The result of one shard. Its counts, runs and failures agree with each other and with the plan.
 #[derive(Debug, Serialize)]
 pub struct ShardResult {
@@ -80,53 +84,22 @@ impl ShardResult {
     pub fn read(json: &Value) -> Result<Self, String> {
         let version = json["schema_version"].as_u64().ok_or("it is damaged: it has no schema_version")?;
         check_schema_version(version).map_err(|reason| format!("its {reason}"))?;
-        let damaged = |error: serde_json::Error| format!("it is damaged: {error}");
         let mut summary = Summary::deserialize(json).map_err(damaged)?;
         let shard = summary.shard.ok_or("it is the result of a sweep without --shard")?;
         let plan = Plan::deserialize(&json["plan"]).map_err(damaged)?;
-        let runs = Vec::<Runs>::deserialize(&json["runs_by_scenario"]).map_err(damaged)?;
-        for (figures, runs) in summary.scenarios.iter_mut().zip(runs) {
-            figures.tally.virtual_time = runs.virtual_time;
-            figures.fingerprints = runs.fingerprints;
-            figures.failed_runs = runs.failed_runs;
-        }
-        let earlier_runs =
-            Option::<Vec<Vec<EarlierRuns>>>::deserialize(&json["earlier_runs"]).map_err(damaged)?;
-        for (figures, earlier) in summary.scenarios.iter_mut().zip(earlier_runs.unwrap_or_default()) {
-            if figures.tally.runs < EarlierRuns::count(&earlier) {
-                return Err("it is damaged: its counts do not add up".into());
-            }
-            figures.earlier = earlier;
-        }
-        // Older versions write none of these.
+        restore_runs(&mut summary, json)?;
         summary.checks = Option::deserialize(&json["checks"]).map_err(damaged)?;
-        let missed = Option::<Vec<(Fingerprint, u64)>>::deserialize(&json["steps_of_missed_expectations"]);
-        let missed = missed.map_err(damaged)?.unwrap_or_default();
-        summary.steps_of_missed_expectations.extend(missed.into_iter().map(|(run, steps)| (run.0, steps)));
-        let stored = Option::<Vec<Evidence>>::deserialize(&json["evidence"]).map_err(damaged)?;
-        let mut stored = stored.into_iter().flatten();
-        summary.failures.iter_mut().for_each(|failure| failure.restore_evidence(stored.next()));
-        let explained = json["causes"].as_array().into_iter().flatten().filter_map(|cause| {
-            let smallest = summary.failures.get(usize::deserialize(&cause["failures"][0]).ok()?)?;
-            Some((smallest.run_key(), cause["explanation"].as_str()?.to_owned()))
-        });
-        summary.explanations.extend(explained);
+        restore_details_of_failures(&mut summary, json)?;
         // Version 0.1.3 stored one reason for all unsupported runs, and counted them under `steps`.
-        if let Some(reason) = summary.reached.unsupported.as_ref().filter(|_| plan.version == "0.1.3") {
+        if plan.version == "0.1.3"
+            && let Some(reason) = &summary.reached.unsupported
+        {
             let runs = summary.undecided.iter_mut().filter(|run| run.cutoff == Cutoff::Steps);
             runs.for_each(|run| run.set_unsupported(reason));
         }
-        // With this limit, no sum over all shards overflows.
-        let counts = [
-            "scenarios",
-            "coverage",
-            "runs_by_scenario",
-            "marks",
-            "fault_points_asked",
-            "fault_points_fired",
-        ]
-        .map(|field| sum_of_numbers(&json[field]));
-        if u128::from(u64::MAX / shard.of) < counts.iter().sum() {
+        // Limit each shard to its part of the range of a `u64`, so that no sum over all shards overflows.
+        let total: u128 = SUMMED_FIELDS.into_iter().map(|field| sum_of_numbers(&json[field])).sum();
+        if u128::from(u64::MAX / shard.of) < total {
             return Err("it is damaged: its counts are too large".into());
         }
         let stated = summary.fingerprint;
@@ -147,13 +120,14 @@ impl ShardResult {
             let batch = plan.batches.get(position);
             let tally = &figures.tally;
             let seeds = batch.map_or(0, |batch| batch.seeds_of(*shard).len());
-            let is_inconsistent = tally.runs < tally.ok + tally.failed() + tally.cutoffs
-                || tally.runs != figures.fingerprints.len() as u64
-                || seeds < tally.runs - EarlierRuns::count(&figures.earlier)
-                || (batch.is_none() && figures.earlier.is_empty())
-                || (summary.checks.is_some() && tally.failed() != figures.failed_runs.len() as u64)
-                || figures.failed_runs.iter().any(|number| summary.tally.runs <= *number);
-            if is_inconsistent {
+            let counts_agree = tally.ok + tally.failed() + tally.cutoffs <= tally.runs
+                && tally.runs == figures.fingerprints.len() as u64;
+            let fits_plan = tally.runs - EarlierRuns::count(&figures.earlier) <= seeds
+                && (batch.is_some() || !figures.earlier.is_empty());
+            let numbers_each_failure =
+                summary.checks.is_none() || tally.failed() == figures.failed_runs.len() as u64;
+            let failed_runs_exist = figures.failed_runs.iter().all(|number| *number < summary.tally.runs);
+            if !(counts_agree && fits_plan && numbers_each_failure && failed_runs_exist) {
                 return false;
             }
             all.add(tally);
@@ -164,16 +138,63 @@ impl ShardResult {
         // An earlier version may have had another plan.
         let has_plan = summary.planned == planned || 0 < summary.runs_of_earlier_versions();
         let follows_plan = has_plan && (all.runs == summary.planned || may_have_stopped);
-        let mut known = summary.known_causes.values();
-        (follows_plan || plan.time_limit.is_some())
+        let matches_plan = (follows_plan || plan.time_limit.is_some())
             && plan.batches.len() <= summary.scenarios.len()
-            && summary.coverage.is_some() == plan.coverage
-            && known.clone().all(|cause| cause.violated.values().all(|runs| *runs <= cause.runs))
-            && known.try_fold(0, |sum, cause| cause.runs.checked_add(sum)) == Some(all.known())
-            && summary.failures.len() as u64 == all.failed()
-            && summary.undecided.len() as u64 == all.cutoffs.min(UNDECIDED_KEPT as u64)
-            && summary.tally == Tally { virtual_time: Duration::ZERO, ..all }
+            && summary.coverage.is_some() == plan.coverage;
+        let mut known = summary.known_causes.values();
+        let known_causes_add_up =
+            known.clone().all(|cause| cause.violated.values().all(|runs| *runs <= cause.runs))
+                && known.try_fold(0, |sum, cause| cause.runs.checked_add(sum)) == Some(all.known());
+        let lists_are_complete = summary.failures.len() as u64 == all.failed()
+            && summary.undecided.len() as u64 == all.cutoffs.min(UNDECIDED_KEPT as u64);
+        // The virtual time of the whole shard is not read back.
+        let total_is_sum = summary.tally == Tally { virtual_time: Duration::ZERO, ..all };
+        matches_plan && known_causes_add_up && lists_are_complete && total_is_sum
     }
+}
+
+fn damaged(error: impl std::fmt::Display) -> String {
+    format!("it is damaged: {error}")
+}
+
+/// Adds the exact data about each scenario's runs to a summary that was read from `json`.
+fn restore_runs(summary: &mut Summary, json: &Value) -> Result<(), String> {
+    let runs = Vec::<Runs>::deserialize(&json["runs_by_scenario"]).map_err(damaged)?;
+    for (figures, runs) in summary.scenarios.iter_mut().zip(runs) {
+        figures.tally.virtual_time = runs.virtual_time;
+        figures.fingerprints = runs.fingerprints;
+        figures.failed_runs = runs.failed_runs;
+    }
+    let earlier_runs =
+        Option::<Vec<Vec<EarlierRuns>>>::deserialize(&json["earlier_runs"]).map_err(damaged)?;
+    for (figures, earlier) in summary.scenarios.iter_mut().zip(earlier_runs.unwrap_or_default()) {
+        if figures.tally.runs < EarlierRuns::count(&earlier) {
+            return Err("it is damaged: its counts do not add up".into());
+        }
+        figures.earlier = earlier;
+    }
+    Ok(())
+}
+
+/// Adds the lengths, evidence and explanations of the failures. All are optional, because older versions wrote none.
+fn restore_details_of_failures(summary: &mut Summary, json: &Value) -> Result<(), String> {
+    let missed = Option::<Vec<(Fingerprint, u64)>>::deserialize(&json["steps_of_missed_expectations"]);
+    let missed = missed.map_err(damaged)?.unwrap_or_default();
+    summary.steps_of_missed_expectations.extend(missed.into_iter().map(|(run, steps)| (run.0, steps)));
+    let stored = Option::<Vec<Evidence>>::deserialize(&json["evidence"]).map_err(damaged)?;
+    let mut stored = stored.into_iter().flatten();
+    for failure in &mut summary.failures {
+        failure.restore_evidence(stored.next());
+    }
+    for cause in json["causes"].as_array().into_iter().flatten() {
+        if let Ok(position) = usize::deserialize(&cause["failures"][0])
+            && let Some(smallest) = summary.failures.get(position)
+            && let Some(explanation) = cause["explanation"].as_str()
+        {
+            summary.explanations.insert(smallest.run_key(), explanation.to_owned());
+        }
+    }
+    Ok(())
 }
 
 fn sum_of_numbers(json: &Value) -> u128 {

@@ -19,7 +19,7 @@ impl Source {
             return Err(format!("only a server has crash points, and {} is not a server", system.name));
         }
         let Some(fault) =
-            [FileFault::Crash, FileFault::Kill].into_iter().find(|it| system.supports(it.kind()))
+            [FileFault::Crash, FileFault::Kill].into_iter().find(|fault| system.supports(fault.kind()))
         else {
             return Err(format!(
                 "{} has no crash points: it rules out `crash_at` and `kill_at`",
@@ -35,7 +35,7 @@ impl Source {
         };
         *argument = format!("{argument}{CRASH_POINT}{nth}");
         scenario.name = format!("{}-crash-{nth}", scenario.name);
-        // These settings would protect the start from the crash, or expect the results of a run without it.
+        // Clear the settings that would protect the start from the crash, or expect the results of a run without it.
         scenario.faults_after_first_answer = false;
         scenario.shared_start = None;
         scenario.seeds = Vec::new();
@@ -62,6 +62,7 @@ impl Source {
         simulator: &crate::simulator::Simulator,
         seed: u64,
     ) -> Result<u32, String> {
+        // This crash point is never reached, so the run only counts the operations.
         let never = self.with_crash_point(u32::MAX, simulator.system())?;
         let random = seaworthy_engine::base::randomness::Randomness::seeded(seed);
         let (_, recording) =

@@ -32,56 +32,60 @@ impl ScenarioFolder {
         let mut walk = WalkDir::new(path).sort_by_file_name().into_iter();
         while let Some(entry) = walk.next() {
             match entry {
-                Ok(entry) if let Some((reason, may_be_scenario)) = why_skipped(&entry) => {
+                Ok(entry) if let Some(Skip { reason, may_be_scenario }) = why_skipped(&entry) => {
                     if entry.file_type().is_dir() || entry.depth() == 0 {
                         walk.skip_current_dir();
                     }
-                    folder.skip(entry.into_path(), reason, may_be_scenario);
+                    let reason = reason.to_owned();
+                    folder.skipped.push(SkippedPath { path: entry.into_path(), reason, may_be_scenario });
                 }
-                Ok(entry) => folder.files.extend(Some(entry.into_path()).filter(|path| !path.is_dir())),
+                Ok(entry) if entry.path().is_dir() => {}
+                Ok(entry) => folder.files.push(entry.into_path()),
                 Err(error) => {
                     let reason = error.io_error().map_or_else(|| error.to_string(), ToString::to_string);
-                    folder.skip(error.path().unwrap_or(path).to_owned(), &reason, true);
+                    let path = error.path().unwrap_or(path).to_owned();
+                    folder.skipped.push(SkippedPath { path, reason, may_be_scenario: true });
                 }
             }
         }
         folder
     }
-
-    fn skip(&mut self, path: PathBuf, reason: &str, may_be_scenario: bool) {
-        self.skipped.push(SkippedPath { path, reason: reason.to_owned(), may_be_scenario });
-    }
 }
 
-/// Says why an entry is skipped, and whether the user might expect it to be run. Returns `None` for a scenario, and for
-/// a folder that should be entered.
-fn why_skipped(entry: &DirEntry) -> Option<(&'static str, bool)> {
+/// Why an entry is skipped, and whether the user might expect it to be run.
+struct Skip {
+    reason: &'static str,
+    may_be_scenario: bool,
+}
+
+/// Returns `None` for a scenario, and for a folder that should be entered.
+fn why_skipped(entry: &DirEntry) -> Option<Skip> {
     let path = entry.path();
     let name = entry.file_name().to_string_lossy();
     let is_inside = 0 < entry.depth();
     if is_inside && path.to_str().is_none() {
-        return Some(("its name is not UTF-8", true));
+        return Some(Skip { reason: "its name is not UTF-8", may_be_scenario: true });
     }
     if path.is_dir() {
         return if is_inside && name.starts_with('.') {
-            Some(("it is a hidden folder", false))
+            Some(Skip { reason: "it is a hidden folder", may_be_scenario: false })
         } else if is_inside && entry.path_is_symlink() {
-            Some(("it is a link to a folder", true))
+            Some(Skip { reason: "it is a link to a folder", may_be_scenario: true })
         } else if [RESULT, SCENARIO].iter().all(|name| path.join(name).is_file()) {
-            Some(("it is a saved failure", false))
+            Some(Skip { reason: "it is a saved failure", may_be_scenario: false })
         } else {
             None
         };
     }
     if name.ends_with(".schema.json") {
-        return Some(("it is a schema", false));
+        return Some(Skip { reason: "it is a schema", may_be_scenario: false });
     }
     if name.ends_with(".json") {
         return None;
     }
     let name = name.to_ascii_lowercase();
     let is_data = ["json", ".yaml", ".yml", ".toml"].iter().any(|part| name.contains(part));
-    Some(("its name does not end in .json", is_data || !name.contains('.')))
+    Some(Skip { reason: "its name does not end in .json", may_be_scenario: is_data || !name.contains('.') })
 }
 
 impl fmt::Display for SkippedPath {

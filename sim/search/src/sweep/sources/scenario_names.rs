@@ -36,6 +36,11 @@ pub(crate) fn names_where(
         .chain(fixed.map(|entry| bare(entry.path)))
 }
 
+/// The names of all generators and bundled scenarios.
+pub(crate) fn all_names() -> impl Iterator<Item = &'static str> {
+    names_where(|_| true, |_| true)
+}
+
 /// The names of the random and the bundled scenarios that a system must pass.
 pub fn built_in_names(system: &SystemDescription) -> impl Iterator<Item = &'static str> {
     names_where(|random| random.suits(system), |entry| holds_for(entry, system))
@@ -43,23 +48,26 @@ pub fn built_in_names(system: &SystemDescription) -> impl Iterator<Item = &'stat
 
 /// The built-in names in the topic that `argument` names, or `None` if it isn't a topic.
 pub(crate) fn names_in_topic(argument: &str, system: &SystemDescription) -> Option<Vec<&'static str>> {
-    let wanted = Some(argument).filter(|topic| !topic.is_empty())?;
-    names_where(|_| true, |_| true).find(|name| topic_of(name) == wanted)?;
+    let is_topic = !argument.is_empty() && all_names().any(|name| topic_of(name) == argument);
+    if !is_topic {
+        return None;
+    }
     let names = names_where(
-        |random| topic_of(random.name) == wanted && random.suits(system),
-        |entry| topic_of(entry.path) == wanted && holds_for(entry, system),
+        |random| topic_of(random.name) == argument && random.suits(system),
+        |entry| topic_of(entry.path) == argument && holds_for(entry, system),
     );
     Some(names.collect())
 }
 
 /// Suggests what to pass instead, if `argument` is a folder or a topic of bundled scenarios. Returns `None` if it is
 /// neither.
-pub(crate) fn folder(argument: &str, system: &SystemDescription) -> Option<String> {
+pub(crate) fn advice_for_folder(argument: &str, system: &SystemDescription) -> Option<String> {
     let path = Path::new(argument);
     if path.join(RESULT).is_file() {
         let argument = argument.trim_end_matches('/');
         let is_own = system_of(path).is_none_or(|name| name == system.name);
-        let program = program_of(path).filter(|_| !is_own).unwrap_or_else(|| program().to_string());
+        let other_program = if is_own { None } else { program_of(path) };
+        let program = other_program.unwrap_or_else(|| program().to_string());
         return Some(format!("it holds a saved failure: {program} replay {}", path_argument(argument)));
     }
     if path.is_dir() {

@@ -83,8 +83,9 @@ impl Source {
     }
 
     pub fn is_bundled(&self) -> bool {
-        let Self::Fixed { diagnostics: Some(file), .. } = self else { return false };
-        bundled().iter().any(|entry| (entry.path, entry.text) == file.file())
+        let Self::Fixed { diagnostics: Some(diagnostics), .. } = self else { return false };
+        let (path, text) = diagnostics.file();
+        bundled().iter().any(|entry| entry.path == path && entry.text == text)
     }
 
     /// Returns the source without its injected bugs, or `None` if it doesn't inject any.
@@ -94,9 +95,11 @@ impl Source {
                 let mut scenario = Box::new(scenario.without_bugs());
                 scenario.name.push_str("-without-bugs");
                 let argument = format!("{argument}{WITHOUT_BUGS}");
-                // The original scenario has already shown the warnings.
+                // Drop the warnings, because the original scenario has already shown them.
                 let mut diagnostics = diagnostics.clone();
-                diagnostics.iter_mut().for_each(|found| found.warnings.clear());
+                if let Some(diagnostics) = &mut diagnostics {
+                    diagnostics.warnings.clear();
+                }
                 Some(Self::Fixed { argument, file: file.clone(), scenario, diagnostics })
             }
             Self::Fixed { .. } | Self::Generated(_) => None,

@@ -3,7 +3,8 @@
 use super::crash_points::CRASH_POINT;
 use super::scenario_folder::{ScenarioFolder, SkippedPath};
 use super::scenario_names::{
-    bare, folder, name_in_path, names_in_topic, names_where, nearest, parse_if_it_holds, stem, topic_of,
+    advice_for_folder, all_names, bare, name_in_path, names_in_topic, nearest, parse_if_it_holds, stem,
+    topic_of,
 };
 use super::scenario_source::{INJECT, Source, WITHOUT_BUGS};
 use crate::generators::{GENERATORS, Generator, SINGLE_WINDOWS, UPGRADES};
@@ -82,8 +83,8 @@ impl Source {
             let control = Self::find(argument, system)?.without_bugs();
             return control.ok_or_else(|| SourceError::NoBugs { argument: argument.to_owned() });
         }
-        if let Some((argument, bug)) =
-            argument.rsplit_once(INJECT).filter(|(_, bug)| system.bug(bug).is_some())
+        if let Some((argument, bug)) = argument.rsplit_once(INJECT)
+            && system.bug(bug).is_some()
         {
             return Ok(Self::find(argument, system)?.with_bug(bug));
         }
@@ -94,8 +95,9 @@ impl Source {
             return Ok(source);
         }
         let path = Path::new(argument);
-        if let Some(generator) =
-            Generator::named(argument).filter(|it| !(it.yields_to_file() && path.is_file()))
+        let is_hidden_by_file = |generator: &Generator| generator.yields_to_file() && path.is_file();
+        if let Some(generator) = Generator::named(argument)
+            && !is_hidden_by_file(generator)
         {
             if !generator.suits(system) {
                 return Err(SourceError::Unsupported {
@@ -125,10 +127,12 @@ impl Source {
         if !files.is_empty() {
             return files.iter().map(|file| Self::find(&file.to_string_lossy(), system)).collect();
         }
-        match names_in_topic(argument, system).filter(|_| !Path::new(argument).is_file()).as_deref() {
-            None | Some([]) => Ok(vec![Self::find(argument, system)?]),
-            Some(names) => names.iter().map(|name| Self::find(name, system)).collect(),
+        let names = names_in_topic(argument, system).unwrap_or_default();
+        // A file takes precedence over a topic of the same name.
+        if names.is_empty() || Path::new(argument).is_file() {
+            return Ok(vec![Self::find(argument, system)?]);
         }
+        names.iter().map(|name| Self::find(name, system)).collect()
     }
 
     /// The bundled scenario that `argument` names, with or without `scenarios/` before it and `.json` after it.
@@ -143,9 +147,10 @@ impl Source {
         }
     }
 
-    fn of_bundled(entry: &Bundled, mut parsed: (Scenario, Diagnostics), system: &SystemDescription) -> Self {
-        system.declaration.design.scale(&mut parsed.0);
-        Self::parsed(bare(entry.path), Some(format!("scenarios/{}", entry.path)), parsed)
+    fn of_bundled(entry: &Bundled, parsed: (Scenario, Diagnostics), system: &SystemDescription) -> Self {
+        let (mut scenario, diagnostics) = parsed;
+        system.declaration.design.scale(&mut scenario);
+        Self::parsed(bare(entry.path), Some(format!("scenarios/{}", entry.path)), (scenario, diagnostics))
     }
 
     /// Like [`Source::find`], but accepts only generators.
@@ -173,17 +178,16 @@ fn bundled_with_name(wanted: &str) -> Vec<(&'static str, &'static Bundled)> {
 
 /// The error for an argument that is neither a file nor the name of a scenario.
 fn not_found(argument: &str, system: &SystemDescription) -> SourceError {
-    if let Some(right) = folder(argument, system) {
+    if let Some(right) = advice_for_folder(argument, system) {
         return SourceError::Folder { argument: argument.to_owned(), right };
     }
     let wanted = name_in_path(argument);
-    let names = || names_where(|_| true, |_| true);
-    let topics = names().map(topic_of).filter(|topic| !topic.is_empty());
+    let topics = all_names().map(topic_of).filter(|topic| !topic.is_empty());
     let windows =
         SINGLE_WINDOWS.iter().map(|window| window.name).filter(|name| topic_of(name) == topic_of(wanted));
     let near = match bundled_with_name(wanted).first() {
         Some((name, _)) => Some((*name).to_owned()),
-        None => nearest(wanted, windows.chain(names()).chain(topics)),
+        None => nearest(wanted, windows.chain(all_names()).chain(topics)),
     };
     SourceError::Unknown { argument: argument.to_owned(), near }
 }
@@ -216,10 +220,8 @@ pub fn bundled_name(argument: &str) -> String {
 
 /// Returns an error if `path`, which the caller meant as a file or folder, would select a bundled topic instead.
 pub fn refuse_topic(path: &str, system: &SystemDescription) -> Result<(), String> {
-    if names_in_topic(path, system).is_some()
-        && folder_of(path).files.is_empty()
-        && !Path::new(path).is_file()
-    {
+    let has_own_scenarios = || !folder_of(path).files.is_empty() || Path::new(path).is_file();
+    if names_in_topic(path, system).is_some() && !has_own_scenarios() {
         return Err(format!("there is no scenario file in {path:?}; did you mean Sweep::bundled({path:?})?"));
     }
     Ok(())

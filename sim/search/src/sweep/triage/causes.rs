@@ -70,7 +70,7 @@ impl CauseGroup {
     /// The printed text that distinguishes `id` from the group's other ids. Returns `None` if the group has only one
     /// id.
     pub fn form_of(&self, id: &String) -> Option<&String> {
-        self.printed.get(id).filter(|_| !self.other_ids.is_empty())
+        if self.other_ids.is_empty() { None } else { self.printed.get(id) }
     }
 
     /// A sentence that names the causes which may be the same bug.
@@ -89,12 +89,16 @@ impl CauseGroup {
             let place = self.place.as_ref().map_or_else(String::new, |place| format!(" ({place})"));
             return format!("{property} in {function}{place}");
         }
-        let printed = self.id.as_ref().and_then(|id| self.printed.get(id)).filter(|_| self.place.is_none());
-        let name = self.property.zip(printed).map(|(property, printed)| {
-            format!("{}: {printed}", self.rule.map_or_else(|| property.to_string(), str::to_owned))
-        });
-        let name = name.as_deref().or(self.rule).unwrap_or(&self.name);
-        with_lasting_error(name.to_owned(), self.lasting_error.as_deref())
+        let printed = self.id.as_ref().and_then(|id| self.printed.get(id));
+        let name = match (self.property, printed) {
+            // Without a place in the source, what the run printed tells the causes apart.
+            (Some(property), Some(printed)) if self.place.is_none() => {
+                let broken = self.rule.map_or_else(|| property.to_string(), str::to_owned);
+                format!("{broken}: {printed}")
+            }
+            _ => self.rule.unwrap_or(&self.name).to_owned(),
+        };
+        with_lasting_error(name, self.lasting_error.as_deref())
     }
 }
 
@@ -165,9 +169,15 @@ pub(crate) fn with_lasting_error(line: String, error: Option<&str>) -> String {
     }
 }
 
-/// One failure as it is sorted into groups: its cause key, whether an earlier version found it, its size, and its
-/// index.
-type KeyedFailure = (String, bool, u64, usize);
+/// One failure as it is sorted into groups. The fields are in the order in which they are compared.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct KeyedFailure {
+    cause_key: String,
+    is_of_earlier_version: bool,
+    size: u64,
+    /// The index in the sweep's failures.
+    position: usize,
+}
 
 impl Summary {
     /// The number of steps after which a run failed; `None` if it did not end, or an older version made its shard.
@@ -185,16 +195,17 @@ impl Summary {
 
     /// The causes of the failures, in the order of their smallest runs. Runs of equal size keep their order.
     pub fn causes(&self) -> Vec<CauseGroup> {
-        let keyed = |(position, failure): (usize, &Failure)| {
-            let is_earlier = self.earlier_version_of(&failure.argument, failure.seed).is_some();
-            (failure.cause_key(), is_earlier, self.size_of(failure), position)
+        let keyed = |(position, failure): (usize, &Failure)| KeyedFailure {
+            cause_key: failure.cause_key(),
+            is_of_earlier_version: self.earlier_version_of(&failure.argument, failure.seed).is_some(),
+            size: self.size_of(failure),
+            position,
         };
         let mut sorted: Vec<KeyedFailure> = self.failures.iter().enumerate().map(keyed).collect();
         sorted.sort_shared();
-        let same_cause = sorted.chunk_by(|(key, ..), (next_key, ..)| key == next_key);
-        let mut groups: Vec<CauseGroup> = same_cause
-            .map(|runs| self.group_of(runs.iter().map(|(.., position)| *position).collect()))
-            .collect();
+        let same_cause = sorted.chunk_by(|run, next| run.cause_key == next.cause_key);
+        let mut groups: Vec<CauseGroup> =
+            same_cause.map(|runs| self.group_of(runs.iter().map(|run| run.position).collect())).collect();
         groups.sort_shared_by_key(|group| (group.steps.unwrap_or(u64::MAX), group.failures[0]));
         link_related_causes(&mut groups);
         groups
@@ -230,9 +241,11 @@ impl Summary {
         let is_named_by_property = (rule.is_some() && property != Some(Property::NoPanic))
             || after.is_some()
             || property == Some(Property::FACTS_AGREE);
+        let is_outside_rust = place.as_ref().is_some_and(|place| !place.contains(".rs:"));
+        let is_silent_crash_with_place = place.is_some() && silent_crash.is_some();
         let name = if is_named_by_property {
             smallest.short_name()
-        } else if place.as_ref().is_some_and(|place| !place.contains(".rs:") || silent_crash.is_some()) {
+        } else if is_outside_rust || is_silent_crash_with_place {
             format!("{}: {}", smallest.short_name(), kind_of_panic(&detail))
         } else {
             smallest.cause_name()

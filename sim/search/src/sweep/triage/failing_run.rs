@@ -20,6 +20,7 @@ use seaworthy_engine::base::text::safe_text::path_argument;
 use seaworthy_engine::engine::report::{RunReport, headline, run_identity};
 use seaworthy_engine::engine::trace::{Recording, RecordingLimit};
 use seaworthy_engine::engine::world::ProcessUse;
+use seaworthy_engine::scenarios::Scenario;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
@@ -63,7 +64,8 @@ impl<'a> ExaminedRun<'a> {
         record: Option<RecordingLimit>,
     ) -> Self {
         let mut run = Self::unrecorded(simulator, (source, seed), outcome);
-        if run.failure.is_some() || record.is_some() && !run.outcome.is_interrupted() {
+        let is_requested = record.is_some() && !run.outcome.is_interrupted();
+        if run.failure.is_some() || is_requested {
             run.record(ProcessUse::NewToRecord, record.unwrap_or(WHOLE_HISTORY));
         }
         run
@@ -89,42 +91,41 @@ impl<'a> ExaminedRun<'a> {
     /// Repeats the run with recording, if it has a report.
     pub fn record(&mut self, process_use: ProcessUse, limit: RecordingLimit) {
         let Outcome::Finished(report) = &self.outcome else { return };
-        let _noted = journal::begin_named(self.source.argument(), self.seed);
+        let _journal_entry = journal::begin_named(self.source.argument(), self.seed);
         let repeat = catch_panic(|| {
             let scenario = self.source.scenario(self.seed);
             let request = RunRequest::new(&scenario, self.seed).recorded_within(limit).using(process_use);
             self.simulator.execute(request)
         });
-        match repeat {
-            Ok((second, recording))
-                if second == *report || (report.fails() && is_repetition(report, &second)) =>
-            {
-                // A run with kept outputs only adds to a cause that another run explains, so it needs no controls.
-                self.awaits_controls = !matches!(process_use, ProcessUse::KeptOutputs { .. });
+        let (second, recording) = match repeat {
+            Ok(repeated) => repeated,
+            Err(panic) => return self.replace_outcome(Outcome::Panicked(panic)),
+        };
+        if second == *report || (report.fails() && is_repetition(report, &second)) {
+            // A run with kept outputs only adds to a cause that another run explains, so it needs no controls.
+            self.awaits_controls = !matches!(process_use, ProcessUse::KeptOutputs { .. });
+            self.recording = Some(recording);
+            self.explained = OnceLock::new();
+            return;
+        }
+        if second.is_interrupted() {
+            return;
+        }
+        // The two runs differ. If they share state, that is expected, so the failure stands.
+        if report.fails() && shares_state(self.simulator) {
+            let fails_alike = second.verdict == report.verdict && second.violated() == report.violated();
+            if fails_alike {
+                self.replace_outcome(Outcome::Finished(second));
                 self.recording = Some(recording);
-                self.explained = OnceLock::new();
             }
-            Ok((second, _)) if second.is_interrupted() => {}
-            Ok((second, recording)) if report.fails() && shares_state(self.simulator) => {
-                if (second.verdict, second.violated()) == (report.verdict, report.violated()) {
-                    self.replace_outcome(Outcome::Finished(second));
-                    self.recording = Some(recording);
-                }
-                self.has_differed = true;
-            }
-            Ok((second, recording)) => match report.settled_with(&second) {
-                Some(settled) => {
-                    let is_recorded =
-                        (settled.fingerprint, settled.steps) == (second.fingerprint, second.steps);
-                    self.replace_outcome(Outcome::Finished(settled));
-                    self.recording = is_recorded.then_some(recording);
-                }
-                None => self.replace_outcome(Outcome::Differed {
-                    first: Box::new(report.clone()),
-                    second: Box::new(second),
-                }),
-            },
-            Err(panic) => self.replace_outcome(Outcome::Panicked(panic)),
+            self.has_differed = true;
+        } else if let Some(settled) = report.settled_with(&second) {
+            let is_recorded = settled.fingerprint == second.fingerprint && settled.steps == second.steps;
+            self.replace_outcome(Outcome::Finished(settled));
+            self.recording = is_recorded.then_some(recording);
+        } else {
+            let first = Box::new(report.clone());
+            self.replace_outcome(Outcome::Differed { first, second: Box::new(second) });
         }
     }
 
@@ -135,7 +136,7 @@ impl<'a> ExaminedRun<'a> {
             && let Outcome::Finished(report) = &self.outcome
             && let Some(recording) = &mut self.recording
         {
-            let _noted = journal::begin_named(self.source.argument(), self.seed);
+            let _journal_entry = journal::begin_named(self.source.argument(), self.seed);
             compare_with_controls(self.simulator, &self.source.scenario(self.seed), report, recording);
             self.explained = OnceLock::new();
         }
@@ -154,16 +155,16 @@ impl<'a> ExaminedRun<'a> {
     /// Makes the control runs, and returns the sentences that they add to the explanation. A control run that was cut
     /// short proves nothing, so these sentences are dropped after an interruption.
     pub fn add_late_controls(&mut self, is_interrupted: fn() -> bool) -> Vec<String> {
-        let notes = |run: &Self| run.explained().map(|it| it.notes.clone()).unwrap_or_default();
-        let known = notes(self);
+        let notes = |run: &Self| run.explained().map(|explained| explained.notes.clone()).unwrap_or_default();
+        let earlier_notes = notes(self);
         self.add_controls();
-        let Some(added) = self.recording.as_mut() else { return Vec::new() };
+        let Some(recording) = self.recording.as_mut() else { return Vec::new() };
         if is_interrupted() {
-            added.without_bugs = None;
-            added.with_one_version.clear();
-            added.needed_faults.clear();
+            recording.without_bugs = None;
+            recording.with_one_version.clear();
+            recording.needed_faults.clear();
         }
-        notes(self).into_iter().filter(|note| !known.contains(note)).collect()
+        notes(self).into_iter().filter(|note| !earlier_notes.contains(note)).collect()
     }
 
     /// Saves a failing run below `out`, even if it has not been recorded. This computes its explanation, which takes
@@ -299,7 +300,11 @@ pub fn shares_state(simulator: &Simulator) -> bool {
 /// The explanation of a failing run, preceded by the location of the expectation that it missed.
 pub fn explanation(source: Option<&Source>, explained: &Explanation, recording: &Recording) -> Vec<String> {
     let place = recording.missed.as_ref().and_then(|missed| source?.place_of(missed));
-    place.map(|place| format!("  {place}:")).into_iter().chain(explained.text_lines()).collect()
+    let mut lines = explained.text_lines();
+    if let Some(place) = place {
+        lines.insert(0, format!("  {place}:"));
+    }
+    lines
 }
 
 /// The report for a panic that happened outside a node's step.
@@ -349,19 +354,22 @@ fn differences(simulator: &Simulator, source: &Source, first: &RunReport, second
         lines.push(SHARED_STATE.to_owned());
     }
     lines.extend(simulator.determinism_check().and_then(|check| check.disturbance()).map(str::to_owned));
-    let compare = || {
-        let record = || {
-            let request = RunRequest::new(&scenario, seed).recorded_within(RecordingLimit::END_ONLY);
-            simulator.execute(request).1
-        };
-        difference_of_traces(&record(), &record())
-    };
     let changed = simulator.system().blame_files();
-    let change = (!changed.is_empty()).then(|| format!("{} between the runs", changed_files_text(&changed)));
-    lines.push(
-        change
-            .or_else(|| simulator.first_difference(&scenario, seed))
-            .unwrap_or_else(|| catch_panic(compare).unwrap_or_else(panicked)),
-    );
+    let reason = if !changed.is_empty() {
+        format!("{} between the runs", changed_files_text(&changed))
+    } else if let Some(differing_output) = simulator.first_difference(&scenario, seed) {
+        differing_output
+    } else {
+        catch_panic(|| compare_two_recordings(simulator, &scenario, seed)).unwrap_or_else(panicked)
+    };
+    lines.push(reason);
     lines
+}
+
+/// Records a run twice, and describes how the two traces differ.
+fn compare_two_recordings(simulator: &Simulator, scenario: &Scenario, seed: u64) -> String {
+    let request = || RunRequest::new(scenario, seed).recorded_within(RecordingLimit::END_ONLY);
+    let (_, first) = simulator.execute(request());
+    let (_, second) = simulator.execute(request());
+    difference_of_traces(&first, &second)
 }

@@ -73,7 +73,8 @@ impl<'a> FailuresByCause<'a> {
         let Some(cause) = run.failure().map(|failure| failure.cause_key()) else {
             return;
         };
-        if !self.causes.insert(cause) {
+        let is_new_cause = self.causes.insert(cause);
+        if !is_new_cause {
             run.recording = None;
         }
         let place = self.runs.partition_point(|(batch, _)| *batch <= position);
@@ -102,13 +103,16 @@ impl<'a> FailuresByCause<'a> {
             let source =
                 batches.get(position..=position).and_then(|batch| source_in(batch, &failure.argument));
             let is_of_this_version = summary.earlier_version_of(&failure.argument, failure.seed).is_none();
-            if summary.scenarios.len() <= position || is_of_this_version && source.is_none() {
+            let lacks_needed_source = is_of_this_version && source.is_none();
+            if summary.scenarios.len() <= position || lacks_needed_source {
                 return None;
             }
             if let FailureCause::Violation(violation) = &mut failure.cause {
                 violation.node = node;
             }
-            failure.artifact.take_if(|folder| !folder.exists());
+            if failure.artifact.as_ref().is_some_and(|folder| !folder.exists()) {
+                failure.artifact = None;
+            }
             failure.restore_evidence(Some(evidence));
             // A cause that only an earlier version found counts as new, so that its first new run keeps its recording.
             if is_of_this_version {
@@ -129,12 +133,7 @@ impl<'a> FailuresByCause<'a> {
         let mut unrepeatable = Vec::new();
         loop {
             summary.failures = self.iter().map(|(_, found)| found.clone()).collect();
-            let mut smallest = summary.causes().into_iter().map(|cause| cause.failures[0]);
-            let unsaved = || self.runs.iter().position(|(_, run)| run.lacks_saved_trace());
-            let Some(place) = smallest.find(|place| self.runs[*place].1.awaits_recording()).or_else(unsaved)
-            else {
-                return unrepeatable;
-            };
+            let Some(place) = self.next_to_record(summary) else { return unrepeatable };
             let (position, run) = &mut self.runs[place];
             let repeated;
             let unrecorded = match run {
@@ -164,13 +163,28 @@ impl<'a> FailuresByCause<'a> {
         }
     }
 
+    /// The place of the next run to record. The smallest run of each cause comes first, and then any earlier run whose
+    /// saved trace is missing.
+    fn next_to_record(&self, summary: &Summary) -> Option<usize> {
+        let mut smallest_runs = summary.causes().into_iter().map(|cause| cause.failures[0]);
+        smallest_runs
+            .find(|place| self.run_at(*place).awaits_recording())
+            .or_else(|| self.runs.iter().position(|(_, run)| run.lacks_saved_trace()))
+    }
+
+    fn run_at(&self, place: usize) -> &FailedRun<'a> {
+        let (_, run) = &self.runs[place];
+        run
+    }
+
     /// Calls `complete` on the smallest run of each cause, and then stores that run's explanation in `summary`.
     pub fn explain(&mut self, summary: &mut Summary, mut complete: impl FnMut(&mut ExaminedRun<'a>)) {
         for cause in summary.causes() {
             let (_, FailedRun::Examined(run)) = &mut self.runs[cause.failures[0]] else { continue };
             complete(run);
-            let run_key = run.failure().map(|failure| failure.run_key());
-            summary.explanations.extend(run_key.zip(run.explanation()));
+            if let (Some(failure), Some(explanation)) = (run.failure(), run.explanation()) {
+                summary.explanations.insert(failure.run_key(), explanation);
+            }
         }
     }
 
@@ -178,9 +192,9 @@ impl<'a> FailuresByCause<'a> {
     /// may have left smaller ones unrecorded. Returns `None` if that run is from before the sweep was resumed and could
     /// not be repeated.
     pub fn explaining_run(&self, cause: &mut CauseGroup) -> Option<&ExaminedRun<'a>> {
-        let first = cause.failures.iter().position(|place| self.runs[*place].1.can_explain()).unwrap_or(0);
+        let first = cause.failures.iter().position(|place| self.run_at(*place).can_explain()).unwrap_or(0);
         cause.failures[..=first].rotate_right(1);
-        match &self.runs[cause.failures[0]].1 {
+        match self.run_at(cause.failures[0]) {
             FailedRun::Examined(run) => Some(run),
             FailedRun::Earlier { .. } => None,
         }

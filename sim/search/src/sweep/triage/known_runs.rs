@@ -58,8 +58,8 @@ impl KnownFile {
     /// 0.1.5.
     pub fn warnings(&self, failures: &[Failure]) -> Vec<String> {
         let warning = |id: &String| {
-            let matched = failures.iter().filter(|it| it.older_ids().contains(id));
-            let new = BTreeSet::from_iter(matched.filter_map(|it| it.cause_id()));
+            let matched = failures.iter().filter(|failure| failure.older_ids().contains(id));
+            let new = BTreeSet::from_iter(matched.filter_map(Failure::cause_id));
             let advice = match new.len() {
                 0 => "Delete its line".to_owned(),
                 1 => format!("If the failure is the bug that you know, replace it with {}", listed(new)),
@@ -82,7 +82,7 @@ impl Failure {
     /// Describes how the run failed, in words that all runs of one form share.
     fn form_text(&self) -> String {
         let evidence = self.evidence();
-        let text = if let Some(printed) = evidence.printed() {
+        let mut text = if let Some(printed) = evidence.printed() {
             printed
         } else if let Some(message) = &evidence.message {
             message.clone()
@@ -93,7 +93,9 @@ impl Failure {
         } else {
             self.short_name()
         };
-        let text = evidence.circumstances().iter().fold(text, |text, after| text + " " + after);
+        if let Some(circumstances) = evidence.circumstances() {
+            text = format!("{text} {circumstances}");
+        }
         with_lasting_error(text, evidence.lasting_cause().as_deref())
     }
 }
@@ -140,13 +142,15 @@ impl Summary {
         for (id, reason) in &file.0 {
             self.known_causes.entry(id.clone()).or_default().reason.clone_from(reason);
         }
-        // The failures are in the order of the scenarios.
+        // The failures are in the order of the scenarios, so each scenario takes the next ones. Those that are not known
+        // are put back, along with their run numbers.
         let mut failures = std::mem::take(&mut self.failures).into_iter();
         for position in 0..self.scenarios.len() {
             let mut numbers = std::mem::take(&mut self.scenarios[position].failed_runs).into_iter();
             for failure in failures.by_ref().take(self.scenarios[position].tally.failed() as usize) {
                 let number = numbers.next();
-                if !self.move_to_known(position, &failure) {
+                let is_known = self.move_to_known(position, &failure);
+                if !is_known {
                     self.scenarios[position].failed_runs.extend(number);
                     self.failures.push(failure);
                 }
@@ -160,7 +164,9 @@ impl Summary {
         self.count_run(position, (source.argument(), report.seed), &outcome);
         let failure =
             Failure::of(source.name(), source.argument(), report.seed, &outcome).expect("the run has failed");
-        assert!(self.move_to_known(position, &failure), "its cause is listed");
+        let is_known = self.move_to_known(position, &failure);
+        assert!(is_known, "its cause is listed");
+        // `count_run` has just listed it as a failed run.
         self.scenarios[position].failed_runs.pop();
     }
 

@@ -139,8 +139,9 @@ impl SuspectSources {
         (argument, seed): (&str, u64),
         out: &Path,
     ) -> Option<String> {
+        let wants_controls = || false;
         let (folder, brief) =
-            self.save_one(simulator, suspect, (argument, seed), &out.join(SUSPECTS), &|| false).ok()?;
+            self.save_one(simulator, suspect, (argument, seed), &out.join(SUSPECTS), &wants_controls).ok()?;
         self.saved_early.insert((suspect.id.clone(), argument.to_owned(), seed), (folder.clone(), brief));
         Some(folder)
     }
@@ -207,6 +208,7 @@ impl SuspectSources {
         warnings
     }
 
+    /// Repeats a run so that it fails at the suspect, and saves it. Returns its folder and its brief.
     fn save_one(
         &self,
         simulator: &Simulator,
@@ -216,7 +218,7 @@ impl SuspectSources {
         wants_controls: &dyn Fn() -> bool,
     ) -> Result<(String, Brief), String> {
         let source = self.sources.get(argument).ok_or("its scenario no longer exists")?;
-        let _noted = journal::begin_named(source.argument(), seed);
+        let _journal_entry = journal::begin_named(source.argument(), seed);
         let mut scenario = source.scenario(seed).into_owned();
         scenario.fail_on_suspects.push(suspect.id.clone());
         let save = || {
@@ -228,16 +230,18 @@ impl SuspectSources {
                 artifact::write(out, &scenario, &report, &recording).map_err(|error| error.to_string())?;
             let brief_of =
                 |recording: &Recording| Explanation::new(&report, recording).brief(&report, recording);
-            let brief = brief_of(&recording);
+            let brief_without_controls = brief_of(&recording);
             if wants_controls() {
                 compare_with_controls(simulator, &scenario, &report, &mut recording);
             }
-            // A control run that was cut short proves nothing.
-            Ok((portable_path(folder), if wants_controls() { brief_of(&recording) } else { brief }))
+            // Ask again, because the sweep may have been stopped meanwhile. A control run that was cut short proves nothing.
+            let brief = if wants_controls() { brief_of(&recording) } else { brief_without_controls };
+            Ok((portable_path(folder), brief))
         };
         catch_panic(save).map_err(|panic| panic.to_string())?
     }
 
+    /// Makes a recorded run, or returns the first one again if it has the same scenario and seed.
     fn record(&self, simulator: &Simulator, scenario: &Scenario, seed: u64) -> (RunReport, Recording) {
         if let Some(first) = self.first_recorded.get()
             && first.report.seed == seed

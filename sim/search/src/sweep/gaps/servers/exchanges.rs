@@ -86,6 +86,7 @@ pub(super) fn gaps(counts: &ExchangeCounts, choice: ExchangeChoice) -> Vec<Gap> 
 
 fn gap_of_interruptions(counts: &ExchangeCounts, choice: ExchangeChoice) -> Option<Gap> {
     let mut spared = Vec::from_iter(counts.kinds.iter().filter(|(_, kind)| !kind.was_interrupted));
+    // List the writes first.
     spared.sort_shared_by_key(|(_, kind)| !kind.writes);
     let names = Vec::from_iter(spared.iter().map(|(name, _)| (*name).clone()));
     let at_least = if counts.kinds.len() == NAMES_MAX { "at least " } else { "" };

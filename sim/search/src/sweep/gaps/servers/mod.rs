@@ -35,7 +35,10 @@ pub(super) fn gaps(activity: &Activity, runs: u64, choice: ExchangeChoice) -> Ve
     gaps.extend(activity.unclear_checks.gaps(&of_runs));
     gaps.extend(activity.failing_requests(TRIES_MIN, 1));
     gaps.extend(rare_answers(activity));
-    gaps.extend(activity.gap_of_late_starts(runs).filter(|_| runs / 2 < activity.late_starts));
+    let do_most_runs_start_late = runs / 2 < activity.late_starts;
+    if do_most_runs_start_late {
+        gaps.extend(activity.gap_of_late_starts(runs));
+    }
     let mut add = |what: String, remedy: &str| gaps.push(Gap { what, remedy: remedy.to_owned() });
     if 0 < activity.runs_with_assertions.tried && activity.runs_with_assertions.succeeded == 0 {
         add(
@@ -85,7 +88,8 @@ pub(super) fn routine_gaps(activity: &Activity) -> impl Iterator<Item = Gap> {
 fn rare_answers(activity: &Activity) -> impl Iterator<Item = Gap> {
     activity.operations.iter().filter_map(|(name, Tries { tried, succeeded })| {
         let expected_max = succeeded.saturating_mul(TRIES_PER_ANSWER_MAX);
-        (0 < *succeeded && RARE_TRIES_MIN <= *tried && expected_max < *tried).then(|| {
+        let is_rarely_answered = 0 < *succeeded && RARE_TRIES_MIN <= *tried && expected_max < *tried;
+        is_rarely_answered.then(|| {
             let name = printable(name, NAME_MAX);
             Gap::new(
                 format!("`{name}` was answered in only {} of {} attempts", grouped(*succeeded), grouped(*tried)),

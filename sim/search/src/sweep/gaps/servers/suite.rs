@@ -35,7 +35,9 @@ pub(super) fn gaps(suite: &SuiteCounts, verdicts: Tries, load: Option<Tries>) ->
             "Check in the output of the suite that they are meant to be skipped.",
         );
     }
-    if let Some(load) = load.filter(|_| 0 < verdicts.succeeded) {
+    if let Some(load) = load
+        && 0 < verdicts.succeeded
+    {
         add(recovery_only(load), STRONGER_CHECK);
     }
     for (service, count) in &suite.unreached_replicas {
