@@ -33,6 +33,7 @@ pub fn with_times(scenario: &Scenario, moved: &dyn Fn(Span) -> Span) -> Scenario
     let move_window = |after: &mut Option<Span>, before: &mut Option<Span>| {
         *after = after.map(moved);
         *before = before.map(moved);
+        // Keep the rule only if its window still contains some time.
         before.is_none_or(|before| after.unwrap_or_default() < before)
     };
     changed.rules.retain_mut(|rule| move_window(&mut rule.after, &mut rule.before));
@@ -46,8 +47,8 @@ pub fn with_times(scenario: &Scenario, moved: &dyn Fn(Span) -> Span) -> Scenario
 pub fn with_varied_times(scenario: &Scenario, seed: u64) -> Scenario {
     let mut varied = Scenario { varied_times: false, ..scenario.clone() };
     let mut draw = Draw::seeded(seed);
-    // A race may need the exact times and merely another seed. An expectation holds only for the times that its author
-    // chose.
+    // Sometimes keep the times, because a race may need them and merely another seed. Always keep them if there are
+    // expectations, which hold only for the times that their author chose.
     if draw.one_in(KEEP_TIMES_ONE_IN) || !scenario.expect.is_empty() {
         return varied;
     }
@@ -69,6 +70,7 @@ pub fn with_varied_times(scenario: &Scenario, seed: u64) -> Scenario {
             gap + draw.below(delay_max.0)
         };
         let new_end = Span(start.0 + whole_micros(Span(length)).0);
+        // Events from `end` on move with it, and earlier ones must not overtake them.
         varied = with_times(&varied, &|at| {
             if at < end { at.min(new_end) } else { Span(at.0 - end.0 + new_end.0).min(MAX_SPAN) }
         });

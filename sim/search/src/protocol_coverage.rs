@@ -91,7 +91,8 @@ impl Coverage {
                     seen.role = now;
                     seen.term = term;
                     if role == Role::Leader {
-                        coverage.terms[size_class(term.0.saturating_sub(last_leader_term.0 + 1))] += 1;
+                        let terms_without_leader = term.0.saturating_sub(last_leader_term.0 + 1);
+                        coverage.terms[size_class(terms_without_leader)] += 1;
                         last_leader_term = last_leader_term.max(term);
                         let commits = || nodes.values().map(|seen| seen.commit.0);
                         let lag = commits().max().unwrap_or(0) - commits().min().unwrap_or(0);
@@ -124,8 +125,7 @@ impl Coverage {
         for (kind, by_role) in other.deliveries {
             let ours = self.deliveries.entry(kind).or_default();
             for (role, counts) in by_role {
-                let ours = ours.entry(role).or_default();
-                ours.iter_mut().zip(counts).for_each(|(ours, more)| *ours += more);
+                add_counts(ours.entry(role).or_default(), counts);
             }
         }
         for (words, count) in other.transitions {
@@ -134,11 +134,15 @@ impl Coverage {
         for (name, count) in other.faults {
             *self.faults.entry(name).or_default() += count;
         }
-        let pairs =
-            [(&mut self.terms, other.terms), (&mut self.lag, other.lag), (&mut self.batches, other.batches)];
-        for (ours, more) in pairs {
-            ours.iter_mut().zip(more).for_each(|(ours, more)| *ours += more);
-        }
+        add_counts(&mut self.terms, other.terms);
+        add_counts(&mut self.lag, other.lag);
+        add_counts(&mut self.batches, other.batches);
+    }
+}
+
+fn add_counts<const N: usize>(sums: &mut [u64; N], counts: [u64; N]) {
+    for (sum, count) in sums.iter_mut().zip(counts) {
+        *sum += count;
     }
 }
 

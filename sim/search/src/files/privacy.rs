@@ -30,11 +30,13 @@ impl Readers {
         #[cfg(unix)]
         if self == Self::Owner {
             use std::os::unix::fs::PermissionsExt;
+            const GROUP_AND_OTHERS: u32 = 0o077;
             let mode = fs::metadata(path)?.permissions().mode();
-            if mode & 0o077 != 0 {
-                return fs::set_permissions(path, fs::Permissions::from_mode(mode & !0o077));
+            if mode & GROUP_AND_OTHERS != 0 {
+                return fs::set_permissions(path, fs::Permissions::from_mode(mode & !GROUP_AND_OTHERS));
             }
         }
+        // Only Unix uses the path.
         let _ = path;
         Ok(())
     }

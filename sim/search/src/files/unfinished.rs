@@ -46,9 +46,9 @@ pub fn temporary_folder(parent: &Path) -> io::Result<impl AsRef<Path> + use<>> {
     #[cfg(unix)]
     builder.permissions(std::os::unix::fs::PermissionsExt::from_mode(0o700));
     loop {
-        // The library's error names the temporary folder, which means nothing to the user.
+        // Keep only the kind of the library's error. Its text names the temporary folder, which means nothing to the user.
         let folder = builder.tempdir_in(parent).map_err(|error| io::Error::from(error.kind()))?;
-        // Until the lock is taken, another process may remove the folder.
+        // Until the lock is taken, another process may remove the folder. In that case, try again with a new one.
         match lock(folder.path()) {
             Ok(lock) if folder.path().join(LOCK).exists() => return Ok(LockedFolder { _lock: lock, folder }),
             Err(error) if error.kind() != ErrorKind::NotFound => return Err(error),
@@ -93,7 +93,8 @@ fn remove_abandoned(parent: &Path) {
 
 /// Parses the process id from the name of a [`temporary_folder`]. Returns `None` for any other name.
 fn owner_of(name: &str) -> Option<u32> {
-    name.strip_prefix(PREFIX)?.split_once('-')?.0.parse().ok()
+    let (process, _) = name.strip_prefix(PREFIX)?.split_once('-')?;
+    process.parse().ok()
 }
 
 /// Whether the process might still exist. This can be ruled out only on Linux, through `/proc`.

@@ -3,7 +3,7 @@
 //!
 //! As a control, the same seeds are run without an injected bug, and must find nothing.
 
-use super::results::{MedianAndWorst, SuccessfulSearches, bases, longest};
+use super::results::{MedianAndWorst, SuccessfulSearches, bases, seeds_in_longest_range};
 use super::{BugSearch, SearchEnd, SearchResult};
 use crate::simulator::Simulator;
 use crate::sweep::Mix;
@@ -101,7 +101,7 @@ impl Study {
     pub fn new(ranges: &[Range<u64>]) -> Self {
         Self {
             schema_version: SCHEMA_VERSION,
-            seeds: longest(ranges),
+            seeds: seeds_in_longest_range(ranges),
             bases: bases(ranges),
             interrupted: false,
             control: ControlRuns::default(),

@@ -31,6 +31,9 @@ pub const RANDOM_RUNS_PER_SEED: u64 = Mix::RANDOM_RUNS_PER_SEED;
 /// it, a very long run that makes no progress would share its thread with thousands of later ones.
 const INTERLEAVED_AHEAD_MIN: u64 = 80;
 
+/// That allowance grows by one for every this many runs of the search.
+const RUNS_PER_EXTRA_RUN_AHEAD: u64 = 8;
+
 /// A callback that receives the number of runs so far, and returns whether the search has time for one more.
 type ShouldContinue<'a> = &'a mut (dyn FnMut(u64) -> bool + Send);
 
@@ -40,6 +43,33 @@ struct SearchProgress<'a> {
     should_continue: ShouldContinue<'a>,
     /// The numbers of the runs that have started and not yet ended.
     running: BTreeSet<u64>,
+}
+
+impl SearchProgress<'_> {
+    /// Returns the number of the next run to start, or `None` if none may start now.
+    fn start_run(&mut self, need: Need, runs_max: u64, interrupt: &AtomicBool) -> Option<u64> {
+        let number = self.result.runs;
+        if need == Need::Additional && self.is_far_ahead_of_oldest_run() {
+            return None;
+        }
+        let has_ended = self.result.end != SearchEnd::Missed || runs_max <= number;
+        if has_ended || !(self.should_continue)(number) {
+            return None;
+        }
+        if interrupt.load(Ordering::Relaxed) {
+            self.result.end = SearchEnd::Interrupted;
+            return None;
+        }
+        self.running.insert(number);
+        self.result.runs += 1;
+        Some(number)
+    }
+
+    fn is_far_ahead_of_oldest_run(&self) -> bool {
+        let Some(&oldest) = self.running.first() else { return false };
+        let allowance = INTERLEAVED_AHEAD_MIN + oldest / RUNS_PER_EXTRA_RUN_AHEAD;
+        oldest + allowance <= self.result.runs
+    }
 }
 
 /// Which bug to search for, in which system and in which scenarios.
@@ -156,7 +186,7 @@ impl BugSearch {
     }
 
     /// The total number of runs that these seeds produce.
-    fn runs(&self, seeds: &Range<u64>) -> u64 {
+    fn run_count(&self, seeds: &Range<u64>) -> u64 {
         (seeds.end - seeds.start).saturating_mul(self.mix.runs_per_seed())
     }
 
@@ -185,7 +215,8 @@ impl BugSearch {
             let end = self.check_seed(&simulator, source, seed);
             matches!(end, Some(SearchEnd::Violation { found, .. }) if found.property == property)
         };
-        (0..self.runs(&seeds)).find(violates).map(|number| number / self.mix.runs_per_seed() + 1)
+        let first_violating_run = (0..self.run_count(&seeds)).find(violates)?;
+        Some(first_violating_run / self.mix.runs_per_seed() + 1)
     }
 
     /// Like [`Self::run`], but with checkers of the given visibility. The first `clean_runs` runs are known to find
@@ -212,27 +243,8 @@ impl BugSearch {
         let missed = SearchResult { runs: clean_runs, end: SearchEnd::Missed, found_in: String::new() };
         let state = Mutex::new(SearchProgress { result: missed, should_continue, running: BTreeSet::new() });
         let lock = || state.lock().expect("nothing panics while it holds the lock");
-        let next = |need| {
-            let SearchProgress { result, should_continue, running } = &mut *lock();
-            let is_far_behind = |oldest: &u64| oldest + oldest / 8 + INTERLEAVED_AHEAD_MIN <= result.runs;
-            if need == Need::Additional && running.first().is_some_and(is_far_behind) {
-                return None;
-            }
-            if result.end != SearchEnd::Missed
-                || self.runs(&seeds) <= result.runs
-                || !should_continue(result.runs)
-            {
-                return None;
-            }
-            if interrupt.load(Ordering::Relaxed) {
-                result.end = SearchEnd::Interrupted;
-                return None;
-            }
-            running.insert(result.runs);
-            result.runs += 1;
-            Some(result.runs - 1)
-        };
-        run_tasks(&next, &|number| {
+        let start_run = |need| lock().start_run(need, self.run_count(&seeds), interrupt);
+        run_tasks(&start_run, &|number| {
             let (source, seed) = self.mix.locate(seeds.start, number);
             if let Some(end) = self.check_seed(simulator, source, seed) {
                 let result = &mut lock().result;
@@ -251,11 +263,15 @@ impl BugSearch {
         let end = catch_panic(|| {
             let scenario = self.inject(source, seed);
             let report = run(&scenario);
-            if self.bug.caught_by.is_empty() && run(&scenario) != report {
+            let only_breaks_determinism = self.bug.caught_by.is_empty();
+            if only_breaks_determinism && run(&scenario) != report {
                 return Some(SearchEnd::Differed { seed });
             }
+            let found = report.violation?;
             // A run that also fails without the bug has found something else.
-            let found = report.violation.filter(|_| run(&scenario.without_bugs()).violation.is_none())?;
+            if run(&scenario.without_bugs()).violation.is_some() {
+                return None;
+            }
             Some(SearchEnd::Violation { seed, found })
         });
         end.unwrap_or_else(|panic| Some(SearchEnd::Panicked { seed, panic }))

@@ -171,14 +171,8 @@ impl BugResult {
             .find(|result| matches!(result.end, SearchEnd::Panicked { .. }));
         let misattributed = successful.iter().find(|result| result.is_rightly_found(bug) == Some(false));
         let decisive = panicked.or(misattributed).or(successful.iter().next());
-        let (first_seed, step, detail) = match decisive.map(|result| &result.end) {
-            Some(SearchEnd::Violation { seed, found }) => (Some(*seed), Some(found.step), Some(found.text())),
-            Some(SearchEnd::Differed { seed }) => {
-                (Some(*seed), None, Some("two runs of this seed differ".to_owned()))
-            }
-            Some(SearchEnd::Panicked { seed, panic }) => (Some(*seed), None, Some(panic.to_string())),
-            Some(SearchEnd::Missed | SearchEnd::Interrupted) | None => (None, None, None),
-        };
+        let decisive_run = decisive.and_then(|result| DecisiveRun::of(&result.end));
+        let is_in_swarm = search.source_name() == SWARM;
         Self {
             bug: bug.name,
             wrong: bug.wrong,
@@ -186,15 +180,15 @@ impl BugResult {
             nodes: bug.nodes,
             caught_by: bug.caught_by,
             searched_in: search.source_name().to_owned(),
-            why: bug.directed.filter(|_| search.source_name() != SWARM).map(|directed| directed.why),
+            why: if is_in_swarm { None } else { bug.directed.map(|directed| directed.why) },
             verdict: verdict(bug, results),
             found_by: successful.properties(),
             found: successful.len(),
             runs: successful.runs(),
-            first_seed,
+            first_seed: decisive_run.as_ref().map(|run| run.seed),
             first_source: decisive.map(|result| result.found_in.clone()),
-            step,
-            detail,
+            step: decisive_run.as_ref().and_then(|run| run.step),
+            detail: decisive_run.map(|run| run.detail),
             cpu_seconds: successful.cpu_seconds(),
             depth: bug.depth,
             shrunk: None,
@@ -202,16 +196,41 @@ impl BugResult {
     }
 }
 
+/// The run that ended a search.
+struct DecisiveRun {
+    seed: u64,
+    /// The step of the violation, if the run had one.
+    step: Option<u64>,
+    detail: String,
+}
+
+impl DecisiveRun {
+    fn of(end: &SearchEnd) -> Option<Self> {
+        match end {
+            SearchEnd::Violation { seed, found } => {
+                Some(Self { seed: *seed, step: Some(found.step), detail: found.text() })
+            }
+            SearchEnd::Differed { seed } => {
+                Some(Self { seed: *seed, step: None, detail: "two runs of this seed differ".to_owned() })
+            }
+            SearchEnd::Panicked { seed, panic } => {
+                Some(Self { seed: *seed, step: None, detail: panic.to_string() })
+            }
+            SearchEnd::Missed | SearchEnd::Interrupted => None,
+        }
+    }
+}
+
 /// Combines the searches for one bug into a verdict. A panic or a wrong checker outweighs any success.
 fn verdict(bug: &InjectedBug, results: &[(SearchResult, Duration)]) -> BugVerdict {
-    let any = |holds: &dyn Fn(&SearchResult) -> bool| results.iter().any(|(result, _)| holds(result));
-    if any(&|result| matches!(result.end, SearchEnd::Panicked { .. })) {
+    let any_search = |holds: &dyn Fn(&SearchResult) -> bool| results.iter().any(|(result, _)| holds(result));
+    if any_search(&|result| matches!(result.end, SearchEnd::Panicked { .. })) {
         BugVerdict::Panicked
-    } else if any(&|result| result.is_rightly_found(bug) == Some(false)) {
+    } else if any_search(&|result| result.is_rightly_found(bug) == Some(false)) {
         BugVerdict::Misattributed
-    } else if any(&|result| result.is_rightly_found(bug) == Some(true)) {
+    } else if any_search(&|result| result.is_rightly_found(bug) == Some(true)) {
         BugVerdict::Found
-    } else if any(&|result| result.end == SearchEnd::Interrupted) {
+    } else if any_search(&|result| result.end == SearchEnd::Interrupted) {
         BugVerdict::Interrupted
     } else {
         BugVerdict::Missed
@@ -222,7 +241,8 @@ impl<T: Copy + Ord> MedianAndWorst<T> {
     /// Summarizes `searches` searches, given the values of the successful ones.
     pub fn new(mut successful: Vec<T>, searches: usize) -> Self {
         successful.sort_shared();
-        let worst = successful.last().copied().filter(|_| successful.len() == searches);
+        // The searches that missed rank after all successful ones, so their positions are past the end of the list.
+        let worst = if successful.len() == searches { successful.last().copied() } else { None };
         Self { median: successful.get(searches / 2).copied(), worst }
     }
 }
@@ -239,7 +259,7 @@ impl MedianAndWorst<f64> {
 }
 
 /// The number of seeds in the longest range.
-pub(super) fn longest(ranges: &[Range<u64>]) -> u64 {
+pub(super) fn seeds_in_longest_range(ranges: &[Range<u64>]) -> u64 {
     ranges.iter().map(|range| range.end - range.start).max().unwrap_or(0)
 }
 
@@ -253,7 +273,7 @@ impl BugsReport {
     pub fn new(ranges: &[Range<u64>]) -> Self {
         Self {
             schema_version: SCHEMA_VERSION,
-            seeds: longest(ranges),
+            seeds: seeds_in_longest_range(ranges),
             bases: bases(ranges),
             interrupted: false,
             swarm: SwarmSummary::default(),

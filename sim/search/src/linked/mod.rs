@@ -165,9 +165,12 @@ impl DeclaredNames {
         commands: Arc<dyn CommandText>,
         properties: Vec<(Property, When)>,
     ) -> SystemDescription {
-        let name = match self.application.filter(|_| !declaration.converges && declaration.has_clients) {
-            Some(application) => format!("{} on {}", without_paths(application), self.system),
-            None => self.system.to_owned(),
+        let name_includes_application = !declaration.converges && declaration.has_clients;
+        let name = match self.application {
+            Some(application) if name_includes_application => {
+                format!("{} on {}", without_paths(application), self.system)
+            }
+            _ => self.system.to_owned(),
         };
         SystemDescription {
             strategy,

@@ -22,7 +22,7 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 /// A callback that makes a requested run, repeating it as often as its verdict needs.
-type Judged<'a> = &'a dyn Fn(&Scenario, &Randomness, Settings<'_>) -> (RunReport, Recording);
+type RunAndJudge<'a> = &'a dyn Fn(&Scenario, &Randomness, Settings<'_>) -> (RunReport, Recording);
 
 /// Runs the engine once, with the types of the system erased.
 type Run = dyn Fn(&Scenario, &mut Randomness, Settings<'_>) -> (RunReport, Recording) + Send + Sync;
@@ -133,7 +133,8 @@ impl Simulator {
     /// Runs `scenario`, which must be [valid](SystemDescription::validate) for the system, with the random numbers of `seed`.
     pub fn run(&self, scenario: &Scenario, seed: u64) -> RunReport {
         let scenario = &self.system.declaration.with_defaults(scenario);
-        self.execute(RunRequest::new(scenario, seed).with_cause()).0
+        let (report, _) = self.execute(RunRequest::new(scenario, seed).with_cause());
+        report
     }
 
     /// Like [`run`](Self::run), but also returns the complete trace, history and actions, whose memory use grows with
@@ -161,25 +162,29 @@ impl Simulator {
     /// Makes a run. Every judged run goes through here, so that all of them use the same assumptions and control runs.
     pub fn execute(&self, request: RunRequest<'_>) -> (RunReport, Recording) {
         if request.is_repeat {
-            let request = RunRequest { is_repeat: false, ..request };
-            let Some(check) = self.determinism_check.clone() else {
-                return self.execute(request.with_cause());
-            };
-            let run: Arc<Run> =
-                Arc::new(move |scenario, random, settings| check.run_again(scenario, random, settings));
-            return Self { run, ..self.clone() }.execute(request);
+            return self.execute_repeat(RunRequest { is_repeat: false, ..request });
         }
         let executor: &Executor = self.system.strategy.part().unwrap_or(&Executor::STATE_MACHINES);
         (executor.execute)(self, request)
     }
 
-    /// Prepares the run of a request, lets `judged` make it, and marks the result with its origin. Only an [`Executor`] calls this.
-    pub fn perform(&self, request: RunRequest<'_>, judged: Judged<'_>) -> (RunReport, Recording) {
+    /// Repeats a run, under the stricter conditions of the system's determinism check if it has one.
+    fn execute_repeat(&self, request: RunRequest<'_>) -> (RunReport, Recording) {
+        let Some(check) = self.determinism_check.clone() else {
+            return self.execute(request.with_cause());
+        };
+        let run: Arc<Run> =
+            Arc::new(move |scenario, random, settings| check.run_again(scenario, random, settings));
+        Self { run, ..self.clone() }.execute(request)
+    }
+
+    /// Prepares the run of a request, lets `run_and_judge` make it, and marks the result with its origin. Only an [`Executor`] calls this.
+    pub fn perform(&self, request: RunRequest<'_>, run_and_judge: RunAndJudge<'_>) -> (RunReport, Recording) {
         let settings = request.settings(self.settings(request.options));
         let RunRequest { scenario, seed, .. } = request;
         let random = request.random.unwrap_or_else(|| Randomness::seeded(seed));
-        let _noted = journal::begin(|| NotedRun::Whole(Box::new(Cow::Borrowed(scenario)), seed));
-        let (report, mut recording) = judged(scenario, &random, settings);
+        let _journal_entry = journal::begin(|| NotedRun::Whole(Box::new(Cow::Borrowed(scenario)), seed));
+        let (report, mut recording) = run_and_judge(scenario, &random, settings);
         self.system.strategy.attach_to(&mut recording);
         (RunReport { seed, system: self.system.name.clone(), ..report }, recording)
     }

@@ -38,7 +38,8 @@ impl Simulator {
             ..self.settings(Options { check: false, max_steps, ..usual })
         };
         // If the system ends our process, the user needs this scenario to repeat the crash.
-        let _noted = journal::begin(|| NotedRun::Whole(Box::new(Cow::Borrowed(scenario)), 0));
+        let _journal_entry = journal::begin(|| NotedRun::Whole(Box::new(Cow::Borrowed(scenario)), 0));
+        // Set the user's breakpoint aside, so that the survey doesn't stop at it.
         let breakpoint = Handover::take();
         // Other tasks of this thread may be waiting for the survey, so it must not yield to them.
         let (report, mut recording) = alone(|| (self.run)(scenario, &mut Randomness::seeded(0), settings));

@@ -76,11 +76,12 @@ impl TestedProgram {
                     }
                 }
                 [Some(before), Some(part)] if before.last_name() == part.last_name() => {}
-                // A script that has changed may import other modules.
+                // After a changed part, don't blame the command: a script that has changed may import other modules.
                 _ if !differences.changed.is_empty() => break,
                 _ => {
-                    differences.word =
-                        Some(parts.map(|part| part.map(|it| it.name.clone()).unwrap_or_default()));
+                    let name_of =
+                        |part: Option<&Part>| part.map_or_else(String::new, |part| part.name.clone());
+                    differences.word = Some(parts.map(name_of));
                     break;
                 }
             }
