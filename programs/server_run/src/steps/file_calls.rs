@@ -30,7 +30,8 @@ const HUNG: Time = Time(u64::MAX);
 impl<R: Replica> ServerRun<'_, '_, R> {
     /// Carries out a call on a file. The files of a client's host live only in its program, which is never stopped.
     ///
-    /// `whole_length` comes from a preceding [`Call::PartOfWrite`], if there was one.
+    /// `whole_length` comes from a preceding [`Call::PartOfWrite`], if there was one. A [`Call::SyncData`] is treated as an ordinary
+    /// sync with a range of bytes, and its length 0 means all bytes from its offset on.
     pub(crate) fn file_call(
         &mut self,
         host: HostId,
@@ -39,7 +40,6 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         next: Option<&Call>,
         stores: Stores,
     ) -> Result<Flow, Stop> {
-        // From here on, a sync of only data is an ordinary sync with a range of `bytes`. A length of 0 reaches to the file's end.
         let (mut call, bytes) = match call {
             Call::SyncData { file, id, offset, length } => {
                 let end = if length == 0 { u64::MAX } else { offset.saturating_add(length) };
