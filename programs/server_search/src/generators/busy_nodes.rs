@@ -28,42 +28,44 @@ const COMMAND_ODDS: u64 = 3;
 
 /// Sends a burst of requests, and then begins an `outage` of one node or of all.
 pub(super) fn outage_of_busy_nodes(builder: &mut ScenarioBuilder<'_>, outage: &'static Outage) {
-    let ends = outage.process == Process::Ends;
+    let ends_process = outage.process == Process::Ends;
     let random_node = builder.any_node();
-    let node = if ends {
+    let node = if ends_process {
         builder.draw.any_of(&[Target::All, Target::Leader, random_node])
     } else {
         builder.draw.of(&[(Target::Leader, LEADER_WEIGHT), (random_node, 1)])
     };
-    burst_with_delays(builder, node, ends);
+    burst_with_delays(builder, node, ends_process);
     let is_unusual = builder.draw.one_in(UNUSUAL_LENGTH_ODDS);
-    let is_long = if ends { is_unusual } else { !is_unusual };
-    let length = match is_long {
-        true => builder.time_to_elect() + builder.any_span(Span::ZERO, builder.election_timeouts(1)),
-        false => builder.fraction_of_election(),
+    let is_long = if ends_process { is_unusual } else { !is_unusual };
+    let length = if is_long {
+        builder.time_to_elect() + builder.any_span(Span::ZERO, builder.election_timeouts(1))
+    } else {
+        builder.any_fraction_of_election()
     };
     builder.during(outage, &[node], |builder| {
-        let last_part = (builder.election_timeouts(1) / 10).min(length);
-        builder.wait(length - last_part);
+        // Shortly before a long outage ends, the leader gets writes that the returning node has not seen.
+        let time_after_writes = (builder.election_timeouts(1) / 10).min(length);
+        builder.wait(length - time_after_writes);
         builder.load(Load::writes(if is_long { 3 } else { 0 }).at(&[Target::Leader]));
-        builder.wait(last_part);
+        builder.wait(time_after_writes);
     });
-    builder.read_on_return(&[]);
-    builder.read_on_return(&[]);
-    if ends && builder.draw.one_in(SECOND_OUTAGE_ODDS) {
+    builder.read_anywhere_on_return(4);
+    if ends_process && builder.draw.one_in(SECOND_OUTAGE_ODDS) {
         // The second outage comes during the restart, or just after it.
-        let start = builder.fraction_of_election();
-        builder.wait_between(Span::ZERO, start);
-        builder.during(outage, &[node], |builder| builder.wait(start));
+        let short_time = builder.any_fraction_of_election();
+        builder.wait_between(Span::ZERO, short_time);
+        builder.during(outage, &[node], |builder| builder.wait(short_time));
     }
 }
 
-/// Sends a burst of requests while something is slow. If the coming outage `ends` the process, stalls and slow disks
+/// Sends a burst of requests while something is slow. If the coming outage ends the process, stalls and slow disks
 /// are likelier. Otherwise slow links are.
-fn burst_with_delays(builder: &mut ScenarioBuilder<'_>, node: Target, ends: bool) {
-    let odds = if ends { STALL_ODDS_BEFORE_ENDING } else { STALL_ODDS_OTHERWISE };
+fn burst_with_delays(builder: &mut ScenarioBuilder<'_>, node: Target, ends_process: bool) {
+    let odds = if ends_process { STALL_ODDS_BEFORE_ENDING } else { STALL_ODDS_OTHERWISE };
     let has_stalls = builder.draw.one_in(odds);
-    let mut length = builder.fraction_of_election();
+    let slow_disk_odds = odds + 1;
+    let mut length = builder.any_fraction_of_election();
     // A target such as "the leader" may mean another node by the end of the burst, so all nodes are slowed instead.
     let nodes = [number_of(node).map_or(Target::All, Target::Node)];
     if has_stalls {
@@ -72,11 +74,11 @@ fn burst_with_delays(builder: &mut ScenarioBuilder<'_>, node: Target, ends: bool
         builder.begin_for(&STALLS, &nodes, length);
     }
     // Repairing a slow disk completes its pending sync, so the repair must come after the fault.
-    if builder.draw.one_in(odds + 1) {
+    if builder.draw.one_in(slow_disk_odds) {
         builder.begin_for(&SLOW_DISK, &nodes, length + Span::millis(1));
     }
     let is_unusual = builder.draw.one_in(UNUSUAL_LINKS_ODDS);
-    let has_slow_links = if ends { is_unusual } else { !is_unusual };
+    let has_slow_links = if ends_process { is_unusual } else { !is_unusual };
     if has_slow_links {
         builder.begin_for(&SLOW_LINKS, &nodes, length);
     }

@@ -15,6 +15,9 @@ use seaworthy_search::generators::language::draw::whole_micros;
 const ATTEMPT_TIMEOUT_WEIGHTS: [(u64, u32); 3] = [(1, 2), (2, 3), (6, 1)];
 /// The share of the busy clients' requests that go to a wrong node, in parts per million.
 const MISDIRECTED_PPM_CHOICES: [u32; 2] = [50_000, 300_000];
+const BACKGROUND_MISDIRECTED_PPM: u32 = 300_000;
+/// The attempt timeout of background clients is an election timeout divided by one of these.
+const BACKGROUND_TIMEOUT_DIVISORS: [u64; 3] = [2, 4, 1];
 /// A log workload is chosen more often than others, because it varies most: each subscriber has a node, a start and a
 /// speed.
 const LOG_WEIGHT: u32 = 3;
@@ -27,7 +30,9 @@ const LARGEST_VALUES_ODDS: u64 = 2;
 const FRESH_KEYS_PPM_WEIGHTS: [(u32, u32); 3] = [(0, 3), (400_000, 2), (900_000, 1)];
 
 /// The smallest large value, in bytes, unless the server's limit is lower.
-const LARGE: u64 = 500;
+const LARGE_VALUE_MIN: u64 = 500;
+/// A large value is the smallest one, doubled up to this many times.
+const LARGE_VALUE_DOUBLINGS: u64 = 5;
 /// The least time that a server gets to recover. Client libraries back off for many seconds, whatever the server's
 /// timeouts are.
 const RECOVERY_MIN: Span = Span::seconds(60);
@@ -50,8 +55,9 @@ pub(super) fn leave_only_a_quorum(builder: &mut ScenarioBuilder<'_>, odds: u64) 
 pub(super) fn add_busy_clients(builder: &mut ScenarioBuilder<'_>) {
     let clients = builder.draw.between(2, 4);
     let operations = builder.draw.between(200, 450);
-    let operations = builder.affordable(operations);
+    let operations = builder.fewer_if_costly(operations);
     let timeout = builder.election_timeouts(1);
+    // A pause is half of this on average, which spreads each client's share of the operations over the run.
     let pause = (builder.scenario.duration - timeout) * (2 * clients) / operations;
     builder.scenario.workload = Some(Workload {
         clients: clients as u32,
@@ -75,9 +81,9 @@ pub(super) fn add_background_clients(builder: &mut ScenarioBuilder<'_>) {
         clients,
         think_time: Distribution::Uniform { min: Span::ZERO, max: whole_micros(pause) },
         // The seeds cycle through three timeouts. With the longest, an update waits for the end of an election.
-        attempt_timeout: whole_micros(timeout / [2, 4, 1][builder.seed as usize % 3]),
+        attempt_timeout: whole_micros(timeout / BACKGROUND_TIMEOUT_DIVISORS[builder.seed as usize % 3]),
         operation_timeout: timeout * 2,
-        misdirected: Ppm::new(300_000),
+        misdirected: Ppm::new(BACKGROUND_MISDIRECTED_PPM),
         keys: 2,
         ..Workload::default()
     });
@@ -103,8 +109,11 @@ pub(super) fn choose_operations(builder: &mut ScenarioBuilder<'_>) {
     // An empty list means all workloads.
     let workloads = if draw.one_in(ALL_WORKLOADS_ODDS) { Vec::new() } else { vec![draw.of(&kinds)] };
     let has_large_values = draw.one_in(LARGE_VALUES_ODDS) && builder.scenario.cluster.nodes <= 3;
-    let size =
-        if draw.one_in(LARGEST_VALUES_ODDS) { server.max_value_size } else { LARGE * draw.any_magnitude(5) };
+    let size = if draw.one_in(LARGEST_VALUES_ODDS) {
+        server.max_value_size
+    } else {
+        LARGE_VALUE_MIN * draw.any_magnitude(LARGE_VALUE_DOUBLINGS)
+    };
     // A queue that does not redeliver may lose a message in an unanswered take, so every second seed only puts
     // messages.
     let may_swallow = server.workloads.iter().any(|workload| workload.may_swallow_messages());

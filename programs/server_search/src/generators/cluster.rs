@@ -37,9 +37,10 @@ pub(crate) fn choose_cluster(builder: &mut ScenarioBuilder<'_>) {
 pub(super) fn choose_cluster_of(builder: &mut ScenarioBuilder<'_>, nodes: u64) {
     let system = &builder.system.declaration;
     let scenario = &mut builder.scenario;
-    let suite = (system.has_services() && !system.has_clients).then(|| builder.system.suite()).flatten();
+    let is_application = system.has_services() && !system.has_clients;
+    let suite = if is_application { builder.system.suite() } else { None };
     let has_ordinary_suite =
-        suite.is_some_and(|it| !it.select("", |kind| kind == TestKind::Suite).is_empty());
+        suite.is_some_and(|suite| !suite.select("", |kind| kind == TestKind::Suite).is_empty());
     let Timeouts { heartbeat, election_min, election_max } = system.design.timeouts.unwrap_or(USUAL_TIMEOUTS);
     let cluster = &mut scenario.cluster;
     cluster.nodes = nodes;
@@ -48,10 +49,10 @@ pub(super) fn choose_cluster_of(builder: &mut ScenarioBuilder<'_>, nodes: u64) {
     cluster.election_timeout_max = election_max;
     system.design.shape(cluster);
     // Even the slowest choices leave most of a heartbeat interval, so that a healed cluster keeps its leader.
-    let up_to = |millis| up_to(Span::millis(millis).min(heartbeat / 5));
-    scenario.network.latency = up_to(builder.draw.of(&LATENCY_MILLIS_WEIGHTS));
-    scenario.network.client_latency = up_to(1);
-    // A transaction that is held up between two statements sees others begin and end.
+    let up_to_millis = |millis| up_to(Span::millis(millis).min(heartbeat / 5));
+    scenario.network.latency = up_to_millis(builder.draw.of(&LATENCY_MILLIS_WEIGHTS));
+    scenario.network.client_latency = up_to_millis(1);
+    // Make some client packets slow, because a transaction that is held up between two statements sees others begin and end.
     let has_transactions = system.workloads().iter().any(|workload| workload.kind() == Kind::Transactions);
     if has_transactions && !builder.draw.one_in(STEADY_CLIENT_LATENCY_ODDS) {
         let min = Span::micros(100);
@@ -60,7 +61,7 @@ pub(super) fn choose_cluster_of(builder: &mut ScenarioBuilder<'_>, nodes: u64) {
         scenario.network.client_latency =
             Distribution::HeavyTail { min, max, tail: tail.max(max), probability: Ppm::new(100_000) };
     }
-    scenario.disk.sync = up_to(builder.draw.any_of(&SYNC_MILLIS_CHOICES));
+    scenario.disk.sync = up_to_millis(builder.draw.any_of(&SYNC_MILLIS_CHOICES));
     if has_ordinary_suite {
         as_on_one_machine(scenario);
     }

@@ -2,12 +2,13 @@
 //! are placed close to a fault or a repair.
 
 use super::parts::ScenarioBuilder;
+use super::parts::outages::number_of;
 use super::parts::survey_results::{Pace, ReadySuite};
-use super::survey::suites::{BURST, WATCHED_TIMEOUTS, end_of_setup};
+use super::survey::suites::{BURST_SIZE, WATCHED_TIMEOUTS, end_of_setup};
 use crate::scenarios::suite::TestCommand;
 use seaworthy_engine::base::collections::shared_sort::SharedSort;
 use seaworthy_engine::base::time::Span;
-use seaworthy_engine::scenarios::scalar::Target;
+use seaworthy_engine::scenarios::model::Action;
 use seaworthy_search::generators::language::draw::whole_micros;
 use seaworthy_shared_types::TestKind;
 
@@ -49,22 +50,36 @@ pub(super) fn add_test_commands(builder: &mut ScenarioBuilder<'_>) {
     let Some(ready) = builder.survey.start.suite.clone() else { return };
     // A test may need every service.
     builder.scenario.liveness.surviving_quorum = false;
-    let (suite, others): (Vec<_>, Vec<_>) = ready
-        .drivers
-        .iter()
-        .filter(|_| !builder.starts_own_drivers)
-        .partition(|(it, _)| it.kind == TestKind::Suite);
+    let available = if builder.starts_own_drivers { &[][..] } else { &ready.drivers };
+    let (suites, others): (Vec<_>, Vec<_>) =
+        available.iter().partition(|(command, _)| command.kind == TestKind::Suite);
     let drivers = if others.is_empty() { others } else { choose_drivers(builder, others) };
-    let last = choose_last_command(builder, &ready, &drivers)
-        .filter(|_| !ready.drivers.is_empty() || !ready.first.is_empty());
+    let last = choose_last_command(builder, &ready, &drivers);
+    // A last command only checks the work of other commands.
+    let has_work_to_check = !ready.drivers.is_empty() || !ready.first.is_empty();
+    let last = if has_work_to_check { last } else { None };
     let mut starts = if drivers.is_empty() { Vec::new() } else { times_of_starts(builder, &drivers) };
-    starts.extend(suite.into_iter().flat_map(|suite| times_of_suite(builder, suite)));
+    for suite in suites {
+        starts.extend(times_of_suite(builder, suite));
+    }
     starts.sort_shared_by_key(|(at, _)| *at);
     let mut checks = ready.suite.select(&ready.template, |kind| kind == TestKind::Anytime);
     // A check that never ends would keep the `finally_` command from starting.
     if last.is_some_and(|it| it.kind == TestKind::Finally) && builder.draw.one_in(NO_CHECKS_ODDS) {
         checks.clear();
     }
+    start_drivers_and_checks(builder, starts, &checks);
+    if let Some(command) = last {
+        start_test(builder, command, builder.scenario.duration - Span::micros(1));
+    }
+}
+
+/// Schedules the sorted `starts`, except while too many drivers are busy, and adds some of the `checks` beside them.
+fn start_drivers_and_checks(
+    builder: &mut ScenarioBuilder<'_>,
+    starts: Vec<(Span, &Driver)>,
+    checks: &[&TestCommand],
+) {
     // The times at which the drivers that have started are expected to end.
     let mut ends = Vec::new();
     let mut next_check = Span::ZERO;
@@ -77,19 +92,13 @@ pub(super) fn add_test_commands(builder: &mut ScenarioBuilder<'_>) {
             ends.push(if is_singleton { builder.scenario.duration } else { at + length });
             start_test(builder, command, at);
         }
-        if !checks.is_empty()
-            && command.kind.is_driver()
-            && next_check <= at
-            && builder.draw.one_in(CHECK_ODDS)
-        {
-            let check = builder.draw.any_of(&checks);
+        let may_check = !checks.is_empty() && command.kind.is_driver() && next_check <= at;
+        if may_check && builder.draw.one_in(CHECK_ODDS) {
+            let check = builder.draw.any_of(checks);
             let delay = busy_moment(builder, pace, None);
             start_test(builder, check, at + delay);
             next_check = Span(at.0 + builder.election_timeouts(1).0 / 4);
         }
-    }
-    if let Some(command) = last {
-        start_test(builder, command, builder.scenario.duration - Span::micros(1));
     }
 }
 
@@ -117,21 +126,24 @@ fn times_of_starts<'r>(builder: &mut ScenarioBuilder<'_>, drivers: &[&'r Driver]
     }
     for (at, node) in moments {
         let driver = builder.draw.any_of(drivers);
-        let before = (at - busy_moment(builder, &driver.1, node)).max(begin);
+        let (_, pace) = driver;
+        let before = (at - busy_moment(builder, pace, node)).max(begin);
         starts.push((before, driver));
-        starts.extend((1..BURST).map(|_| (before, builder.draw.any_of(drivers))));
+        starts.extend((1..BURST_SIZE).map(|_| (before, builder.draw.any_of(drivers))));
         let soon = builder.election_timeouts(1).0 / builder.draw.any_of(&FOLLOW_UP_DIVISORS);
         starts.push((whole_micros(Span(at.0 + builder.draw.below(soon))), builder.draw.any_of(drivers)));
     }
     // A singleton has one start, which must not be spent long before the first fault.
-    let first =
-        starts.iter().map(|(at, _)| *at).min().filter(|_| drivers[0].0.kind == TestKind::SingletonDriver);
-    let begin = first.unwrap_or(begin);
+    let (first_driver, _) = drivers[0];
+    let earliest_start = starts.iter().map(|(at, _)| *at).min();
+    let begin =
+        if first_driver.kind == TestKind::SingletonDriver { earliest_start.unwrap_or(begin) } else { begin };
+    // Divide the rest of the run into equal parts, and start at a random time within each.
     let length = builder.scenario.duration.0.saturating_sub(begin.0);
     let count = (length / builder.election_timeouts(1).0).clamp(2, STEADY_STARTS_MAX);
     for number in 0..count {
         let at = whole_micros(Span(begin.0 + (number * length + builder.draw.between(0, length)) / count));
-        let copies = if builder.scenario.nemesis.is_empty() { 1 } else { BURST };
+        let copies = if builder.scenario.nemesis.is_empty() { 1 } else { BURST_SIZE };
         starts.extend((0..copies).map(|_| (at, builder.draw.any_of(drivers))));
     }
     starts
@@ -147,29 +159,39 @@ fn times_of_suite<'r>(builder: &mut ScenarioBuilder<'_>, suite: &'r Driver) -> V
         moments.push((builder.any_span(begin, builder.scenario.duration.max(begin)), None));
     }
     let moments = [moments[0], builder.draw.any_of(&moments)];
-    let [first, second] = moments.map(|(at, node)| (at - busy_moment(builder, &suite.1, node)).max(begin));
-    let is_apart = first + suite.1.length.unwrap_or_default() < second;
-    [(first, suite)].into_iter().chain(is_apart.then_some((second, suite))).collect()
+    let (_, pace) = suite;
+    let [first, second] = moments.map(|(at, node)| (at - busy_moment(builder, pace, node)).max(begin));
+    let mut starts = vec![(first, suite)];
+    let end_of_first = first + pace.length.unwrap_or_default();
+    if end_of_first < second {
+        starts.push((second, suite));
+    }
+    starts
 }
 
 /// The times of faults and repairs, each with the first node that it names by number.
 fn moments_of_faults(builder: &mut ScenarioBuilder<'_>) -> Vec<(Span, Option<u64>)> {
-    let mut moments = Vec::from_iter(builder.schedule.faults_and_repairs().map(|event| {
-        let mut first = None;
-        event.action.map_targets(&mut |target| {
-            if target.is_fixed() {
-                first.get_or_insert(target);
-            }
-            vec![target]
-        });
-        (event.at, if let Some(Target::Node(number)) = first { Some(number) } else { None })
-    }));
+    let events = builder.schedule.faults_and_repairs();
+    let mut moments = Vec::from_iter(events.map(|event| (event.at, first_node_of(&event.action))));
     moments.sort_shared_by_key(|(at, _)| *at);
     moments.dedup_by_key(|(at, _)| *at);
     while MOMENTS_MAX < moments.len() {
         moments.remove(builder.draw.below(moments.len() as u64) as usize);
     }
     moments
+}
+
+/// The first fixed target of `action`, if that is a node's number.
+fn first_node_of(action: &Action) -> Option<u64> {
+    let mut first = None;
+    // The mapping only visits the targets, and leaves each as it is.
+    action.map_targets(&mut |target| {
+        if target.is_fixed() {
+            first.get_or_insert(target);
+        }
+        vec![target]
+    });
+    first.and_then(number_of)
 }
 
 /// Draws a delay after a driver's start at which `node`'s service is probably working for that driver. With `None`, any
@@ -185,12 +207,11 @@ fn busy_moment(builder: &mut ScenarioBuilder<'_>, pace: &Pace, node: Option<u64>
         .iter()
         .filter(|(_, ends)| service.is_empty() || ends.iter().any(|end| service.contains(end)));
     let times = Vec::from_iter(service_packets.map(|(at, _)| *at));
-    whole_micros(match times.is_empty() || builder.draw.one_in(ANY_MOMENT_ODDS) {
-        true => Span(
-            builder.draw.between(0, pace.length.unwrap_or(builder.election_timeouts(WATCHED_TIMEOUTS)).0),
-        ),
-        false => builder.draw.any_of(&times),
-    })
+    if times.is_empty() || builder.draw.one_in(ANY_MOMENT_ODDS) {
+        let length = pace.length.unwrap_or(builder.election_timeouts(WATCHED_TIMEOUTS));
+        return whole_micros(Span(builder.draw.between(0, length.0)));
+    }
+    whole_micros(builder.draw.any_of(&times))
 }
 
 /// Chooses the `eventually_` or `finally_` command. An `eventually_` kills the drivers, so slow drivers also need runs
@@ -201,7 +222,8 @@ fn choose_last_command<'r>(
     drivers: &[&Driver],
 ) -> Option<&'r TestCommand> {
     let has_slow_driver = drivers.iter().any(|(_, pace)| pace.length.is_none());
-    let is_repeated = |(it, pace): &&Driver| pace.length.is_some() && it.kind != TestKind::SingletonDriver;
+    let is_repeated =
+        |(command, pace): &&Driver| pace.length.is_some() && command.kind != TestKind::SingletonDriver;
     let waits_long = has_slow_driver && builder.seed % SLOW_DRIVER_ODDS == 1;
     if waits_long {
         builder.scenario.change_time_to_recover(|time| time.max(SLOW_DRIVER_TIMEOUT));
@@ -209,7 +231,10 @@ fn choose_last_command<'r>(
     let is_wanted = |kind: TestKind| if waits_long { kind == TestKind::Finally } else { kind.is_last() };
     let commands = ready.suite.select(&ready.template, is_wanted);
     let is_left_out = builder.seed % NO_LAST_COMMAND_ODDS == 3 && drivers.iter().any(is_repeated);
-    (!commands.is_empty() && !is_left_out).then(|| builder.draw.any_of(&commands))
+    if commands.is_empty() || is_left_out {
+        return None;
+    }
+    Some(builder.draw.any_of(&commands))
 }
 
 fn start_test(builder: &mut ScenarioBuilder<'_>, command: &TestCommand, at: Span) {

@@ -1,32 +1,39 @@
 //! Writes the runs of `sweep --exchanges`. Each run interrupts one exchange in one way, and has no other fault.
 
 use super::parts::ScenarioBuilder;
+use super::parts::outages::number_of;
 use super::short_runs::{short_run, start_of_short_runs};
 use super::starts::after_start;
 use super::survey::suites::openings;
 use super::windows::exchanges::{interruptions, one_exchange};
 use crate::scenarios::suite::SuiteScenarios;
+use seaworthy_log_parsers::printable;
 use seaworthy_search::generators::language::script::Script;
 use seaworthy_search::scenarios::SystemDescription;
+
+/// The longest request that a line of the listing shows in full.
+const REQUEST_MAX: usize = 100;
 
 /// Writes one run. Consecutive seeds cycle through the interruptions.
 pub(crate) fn write(script: &mut Script<'_>) {
     let starts = starts(script.system);
-    let all = Vec::from_iter(
-        starts.iter().flat_map(|start| interruptions(start).into_iter().map(move |it| (start, Some(it)))),
-    );
+    let mut all = Vec::new();
+    for start in &starts {
+        all.extend(interruptions(start).into_iter().map(|interruption| (start, Some(interruption))));
+    }
+    // Without any exchange to interrupt, the run has no fault.
     let chosen = all.get(script.seed as usize % all.len().max(1)).cloned();
     let (start, interruption) = chosen.unwrap_or((&starts[0], None));
-    ScenarioBuilder::continuing(script, |run| {
-        after_start(run, start, true, |run| short_run(run, |run| one_exchange(run, interruption)));
+    ScenarioBuilder::continuing(script, |builder| {
+        let is_shared = true;
+        after_start(builder, start, is_shared, |builder| {
+            short_run(builder, |builder| one_exchange(builder, interruption))
+        });
     });
 }
 
 /// Returns how many runs it takes to try all interruptions, and a line that describes each exchange.
 pub fn listing(system: &SystemDescription) -> (u64, Vec<String>) {
-    use super::parts::outages::number_of;
-    use seaworthy_log_parsers::printable;
-    const REQUEST_MAX: usize = 100;
     let mut runs = 0;
     let mut lines = Vec::new();
     for start in starts(system) {
@@ -42,7 +49,8 @@ pub fn listing(system: &SystemDescription) -> (u64, Vec<String>) {
             let words = format!("{} {}", point.request, point.text);
             let request = if words == " " { "a request without text" } else { words.trim() };
             let request = printable(request, REQUEST_MAX);
-            lines.push(format!("{}: {caller} → {callee}: {request}", ready.drivers[point.driver].0.name));
+            let (driver, _) = &ready.drivers[point.driver];
+            lines.push(format!("{}: {caller} → {callee}: {request}", driver.name));
         }
         if 0 < ready.unlisted_exchanges {
             let count = ready.unlisted_exchanges;

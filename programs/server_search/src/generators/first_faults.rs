@@ -58,6 +58,15 @@ enum Topic {
     Streaks,
 }
 
+/// One run in the list that each turn goes through.
+#[derive(Clone, Copy)]
+struct PlannedRun {
+    topic: Topic,
+    /// Its position among the turn's runs of this topic.
+    number: usize,
+    runs_of_topic: usize,
+}
+
 /// Writes one run. Consecutive seeds cycle through a list of runs. Each pass through that list is a turn, which tries
 /// the faults that earlier turns had no room for.
 pub(crate) fn write(script: &mut Script<'_>) {
@@ -69,6 +78,7 @@ pub(crate) fn write(script: &mut Script<'_>) {
         return write_any_window(script);
     };
     let start_faults = faults_of_first_start(&start, ready);
+    // Every turn has the same list of runs, which is planned from the faults of turn 0.
     let write_runs = faults_of_writes(&start, ready, 0).len().div_ceil(FAULTS_PER_RUN);
     let order = order_of_runs([
         (Topic::Writes, write_runs.clamp(1, RUNS_OF_WRITES)),
@@ -78,48 +88,48 @@ pub(crate) fn write(script: &mut Script<'_>) {
         (Topic::Streaks, everyday::streaks(&start, ready, 0).len().min(RUNS_OF_STREAKS)),
     ]);
     let turn = script.seed / order.len() as u64;
-    let (topic, number, runs) = order[(script.seed % order.len() as u64) as usize];
+    let PlannedRun { topic, number, runs_of_topic } = order[(script.seed % order.len() as u64) as usize];
     // The position of this run among all runs of its topic, over all turns.
-    let place = turn.saturating_mul(runs as u64).saturating_add(number as u64);
-    ScenarioBuilder::continuing(script, |run| {
-        let list = match topic {
-            Topic::Writes => return interrupt_writes(run, &start, turn, number, runs),
+    let place = turn.saturating_mul(runs_of_topic as u64).saturating_add(number as u64);
+    ScenarioBuilder::continuing(script, |builder| {
+        let runs_of_pass = match topic {
+            Topic::Writes => return interrupt_writes(builder, &start, turn, number, runs_of_topic),
             Topic::FirstStart => {
-                return interrupt_first_start(
-                    run,
-                    &start,
-                    start_faults[(place % start_faults.len() as u64) as usize].clone(),
-                );
+                let faults = start_faults[(place % start_faults.len() as u64) as usize].clone();
+                return interrupt_first_start(builder, &start, faults);
             }
             Topic::Hangs => everyday::hangs,
             Topic::Stops => everyday::stops,
             Topic::Streaks => everyday::streaks,
         };
-        let count = list(&start, ready, 0).len() as u64;
-        let starts = list(&start, ready, place / count).swap_remove((place % count) as usize);
-        start_drivers(run, &start, starts);
-        run.scenario.change_time_to_recover(|time| time + everyday::LONGEST_TIMEOUT);
+        let runs_per_pass = runs_of_pass(&start, ready, 0).len() as u64;
+        let pass = place / runs_per_pass;
+        let starts = runs_of_pass(&start, ready, pass).swap_remove((place % runs_per_pass) as usize);
+        start_drivers(builder, &start, starts);
+        builder.scenario.change_time_to_recover(|time| time + everyday::LONGEST_TIMEOUT);
     });
 }
 
-/// Takes the number of runs of each topic. Returns each run's topic, its number among the runs of that topic, and their count.
+/// Interleaves the runs of all topics, given how many each topic has.
 ///
 /// Interrupted writes find the most bugs, so two such runs come before the everyday faults.
-fn order_of_runs(counts: [(Topic, usize); 5]) -> Vec<(Topic, usize, usize)> {
-    let runs =
-        counts.into_iter().flat_map(|(topic, runs)| (0..runs).map(move |number| (topic, number, runs)));
-    let mut order = Vec::from_iter(runs);
-    order.sort_shared_by_key(|(topic, number, _)| match topic {
-        Topic::Writes => 2 * number,
-        Topic::FirstStart => 2 * number + 1,
-        Topic::Hangs | Topic::Stops | Topic::Streaks => 2 * number + 2,
+fn order_of_runs(counts: [(Topic, usize); 5]) -> Vec<PlannedRun> {
+    let mut order = Vec::new();
+    for (topic, runs_of_topic) in counts {
+        order.extend((0..runs_of_topic).map(|number| PlannedRun { topic, number, runs_of_topic }));
+    }
+    order.sort_shared_by_key(|run| match run.topic {
+        Topic::Writes => 2 * run.number,
+        Topic::FirstStart => 2 * run.number + 1,
+        Topic::Hangs | Topic::Stops | Topic::Streaks => 2 * run.number + 2,
     });
     order
 }
 
 fn start_drivers(builder: &mut ScenarioBuilder<'_>, start: &ScenarioBuilder<'_>, starts: Starts) {
     let rest = start.election_timeouts(REST_TIMEOUTS);
-    after_start(builder, start, true, |builder| {
+    let is_shared = true;
+    after_start(builder, start, is_shared, |builder| {
         short_run(builder, |builder| builder.start_drivers_with(starts, rest))
     });
 }
@@ -138,11 +148,17 @@ fn interrupt_writes(
     let share = all.len().div_ceil(runs);
     let mut starts = share_starts(ready, all.into_iter().skip(number * share).take(share), most_suite_starts);
     // The run ends with one more driver, after whose work all services lose power.
-    let repeatable =
-        ready.drivers.iter().enumerate().filter(|(_, (it, _))| it.kind != TestKind::SingletonDriver);
+    let repeatable = ready
+        .drivers
+        .iter()
+        .enumerate()
+        .filter(|(_, (command, _))| command.kind != TestKind::SingletonDriver);
     let last = repeatable.cycle().nth((builder.seed % ready.drivers.len() as u64) as usize);
-    let last = last.filter(|_| start.allows(&POWER_LOSS) || starts.is_empty());
-    starts.extend(last.map(|(driver, _)| (driver, vec![AimedFault::PowerLossAfterwards])));
+    if let Some((driver, _)) = last
+        && (start.allows(&POWER_LOSS) || starts.is_empty())
+    {
+        starts.push((driver, vec![AimedFault::PowerLossAfterwards]));
+    }
     start_drivers(builder, start, starts);
 }
 
@@ -152,6 +168,7 @@ fn faults_of_writes(start: &ScenarioBuilder<'_>, ready: &ReadySuite, turn: u64) 
     let mut exchange_faults = interruptions(start);
     exchange_faults
         .retain(|(point, fault)| is_obvious(point, *fault) && !start.has_test_commands_at(point.callers[0]));
+    // Lost replies come first, and kills last.
     exchange_faults.sort_shared_by_key(|(_, fault)| {
         (*fault == ExchangeFault::KillCaller, *fault != ExchangeFault::LoseReply)
     });
@@ -192,9 +209,7 @@ fn end_at(start: &ScenarioBuilder<'_>, moment: &Moment, preferred: FileFault) ->
             (None, FileFault::Kill) => FaultKind::Kill,
             (None, _) => FaultKind::Crash,
         };
-        start.system.supports(kind)
-            && !start.is_exempt(moment.nodes[0], kind)
-            && !start.has_test_commands_at(moment.nodes[0])
+        start.allows_at(moment.nodes[0], kind) && !start.has_test_commands_at(moment.nodes[0])
     };
     let fault = [preferred, FileFault::Kill, FileFault::Crash].into_iter().find(is_allowed)?;
     Some(AimedFault::End(moment.clone(), fault))
@@ -217,14 +232,13 @@ fn most_suite_starts(pace: &Pace, fault: &AimedFault) -> usize {
 /// Lists the faults of each run that interrupts a first start. One run covers several statements, because a service
 /// that is killed at one statement restarts and reaches the next.
 fn faults_of_first_start(start: &ScenarioBuilder<'_>, ready: &ReadySuite) -> Vec<Vec<AimedFault>> {
-    let is_allowed = |node, kind| start.system.supports(kind) && !start.is_exempt(node, kind);
     let may_interrupt =
-        |node| is_allowed(node, FaultKind::InterruptStart) && !start.has_test_commands_at(node);
+        |node| start.allows_at(node, FaultKind::InterruptStart) && !start.has_test_commands_at(node);
     let statements = ready.first_start.exchanges.iter().filter(|point| {
         let caller = point.callers[0];
         may_interrupt(caller)
-            && is_allowed(caller, FaultKind::Kill)
-            && is_allowed(caller, FaultKind::InterruptExchange)
+            && start.allows_at(caller, FaultKind::Kill)
+            && start.allows_at(caller, FaultKind::InterruptExchange)
     });
     let kills =
         statements.map(|point| AimedFault::Exchange(point.clone(), ExchangeFault::KillCaller, Span::ZERO));
@@ -254,7 +268,8 @@ fn interrupt_first_start(
     }
     builder.schedule.now = end;
     let checks = ready.suite.select(&ready.template, TestKind::is_last);
-    for command in ready.drivers.iter().map(|(it, _)| it).take(1).chain(checks.into_iter().take(1)) {
+    let first_driver = ready.drivers.first().map(|(command, _)| command);
+    for command in first_driver.into_iter().chain(checks.first().copied()) {
         builder.act(command.start(end, None).action);
     }
     builder.end_at(end + Span::millis(1));

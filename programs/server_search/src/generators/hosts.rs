@@ -53,10 +53,13 @@ pub(super) fn choose_host_faults(builder: &mut ScenarioBuilder<'_>) {
             builder.scenario.host_faults.push(*fault);
         }
     }
-    if builder.system.supports(FaultKind::ClockDrift)
-        && 1 < builder.scenario.cluster.nodes
-        && builder.draw.one_in(CLOCK_DRIFT_ODDS)
-    {
+    choose_clock_drift(builder);
+}
+
+/// In some runs of a cluster, lets each node's clock run a little fast or slow.
+fn choose_clock_drift(builder: &mut ScenarioBuilder<'_>) {
+    let can_drift = builder.system.supports(FaultKind::ClockDrift) && 1 < builder.scenario.cluster.nodes;
+    if can_drift && builder.draw.one_in(CLOCK_DRIFT_ODDS) {
         for node in 1..=builder.scenario.cluster.nodes {
             let drift_ppm = builder.draw.between(0, 2 * DRIFT_PPM).cast_signed() - DRIFT_PPM.cast_signed();
             builder.scenario.clocks.push(Clock { node, offset: Span::ZERO, drift_ppm });
@@ -68,7 +71,8 @@ pub(super) fn choose_host_faults(builder: &mut ScenarioBuilder<'_>) {
 /// its files. These runs come at regular seeds, so that a short sweep has some.
 pub(super) fn choose_failed_read(builder: &mut ScenarioBuilder<'_>) {
     let period = if builder.has_peers() { FAILED_READ_PERIOD_IN_CLUSTER } else { FAILED_READ_PERIOD_ALONE };
-    if builder.seed % period == 2 && builder.allows(&FAILED_READ) {
+    let is_its_turn = builder.seed % period == 2;
+    if is_its_turn && builder.allows(&FAILED_READ) {
         let possible = builder.nodes_for(&FAILED_READ);
         let nodes = if builder.draw.one_in(SINGLE_FAILED_READ_ODDS) {
             vec![builder.draw.any_of(&possible)]
@@ -81,12 +85,10 @@ pub(super) fn choose_failed_read(builder: &mut ScenarioBuilder<'_>) {
 
 /// Enables each fault point in half of the runs. Short stalls are left out, because they cost too much for a whole run.
 pub(super) fn choose_fault_points(builder: &mut ScenarioBuilder<'_>) {
-    for name in builder
-        .system
-        .fault_points
-        .iter()
-        .filter(|name| builder.system.draws_fault_points && **name != SHORT_STALL)
-    {
+    if !builder.system.draws_fault_points {
+        return;
+    }
+    for name in builder.system.fault_points.iter().filter(|name| **name != SHORT_STALL) {
         let Some(mut rule) = FaultPointRule::random(name, builder.draw.below(u64::MAX)) else { continue };
         if *name == STALL {
             rule.probability = Some(Ppm::new(builder.draw.any_of(&STALL_PPM_CHOICES)));

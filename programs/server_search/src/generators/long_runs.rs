@@ -7,12 +7,12 @@ use super::clients::{
 use super::cluster::{choose_cluster, up_to};
 use super::hosts::{choose_fault_points, choose_host_faults};
 use super::parts::outages::*;
-use super::parts::{START, ScenarioBuilder};
+use super::parts::{START_TIMEOUTS, ScenarioBuilder};
 use super::self_tests::stalls_without_clients;
 use super::starts::{after_start, can_share_start};
 use super::survey::survey_start;
 use super::walk;
-use super::windows::{contention, disks, returns};
+use super::windows::{contention, disks, relay, returns};
 use Timing::*;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::model::Fault::{self, *};
@@ -27,7 +27,7 @@ use seaworthy_search::scenarios::SystemDescription;
 
 /// The odds that a run starts the server itself instead of resuming a shared start.
 const OWN_START_ODDS: u64 = 16;
-/// How many writes an absent node misses.
+/// How many writes an absent node misses as a backlog. With 0, it misses only the usual few.
 const BACKLOG_WEIGHTS: [(u64, u32); 4] = [(0, 4), (200, 2), (600, 1), (1_500, 1)];
 /// The odds that a run of `returns` repeats the relay window.
 const RELAY_ODDS: u64 = 2;
@@ -46,6 +46,9 @@ const BARE_QUORUM_ODDS: u64 = 2;
 const REPEATED_COMMAND_ODDS: u64 = 3;
 const MEMBERSHIP_CHANGE_ODDS: u64 = 4;
 
+/// The length of each of the walks that a long run repeats.
+const ROUNDS_PER_WALK: u64 = 4;
+
 /// Within a series of seeds, the shared starts serve 2, 6, 10 and up to 62 runs, so that even a short sweep has several
 /// starts.
 const SEEDS_PER_SERIES: u64 = 512;
@@ -58,6 +61,7 @@ enum Timing {
     Short,
     /// The fault usually lasts until the other nodes have noticed it.
     Long,
+    /// The fault is an event without a duration.
     Instant,
 }
 
@@ -85,62 +89,66 @@ pub(crate) fn write_servers(script: &mut Script<'_>) {
 }
 
 pub(crate) fn write_file_faults(script: &mut Script<'_>) {
-    write(script, |run| {
+    write(script, |builder| {
         // This draw comes first, so that the ordinary faults below differ from those of `servers` with the same seed.
-        let timeouts = START + run.draw.between(12, 16);
-        let allowed = disks::file_faults(run);
+        let timeouts = START_TIMEOUTS + builder.draw.between(12, 16);
+        let allowed = disks::file_faults(builder);
         if allowed.is_empty() {
-            return mixed_faults(run);
+            return mixed_faults(builder);
         }
-        let fault = run.draw.of(&allowed);
-        let hangs = if fault.0 == FileFault::HangSync { HUNG_SYNC_TIME * 2 } else { Span::ZERO };
-        run.end_at(run.election_timeouts(timeouts) + hangs);
-        serve_until_the_end(run);
-        run.repeat(|run| disks::fault_at_file(run, fault));
+        let fault = builder.draw.of(&allowed);
+        let time_for_hangs = if fault.fault == FileFault::HangSync { HUNG_SYNC_TIME * 2 } else { Span::ZERO };
+        builder.end_at(builder.election_timeouts(timeouts) + time_for_hangs);
+        serve_until_the_end(builder);
+        builder.repeat_until_end(|builder| disks::fault_at_file(builder, fault));
     });
 }
 
 pub(crate) fn write_returns(script: &mut Script<'_>) {
-    write(script, |run| {
+    write(script, |builder| {
         // These draws come first, so that the ordinary faults below differ from another generator's with the same seed.
-        let timeouts = START + run.draw.between(12, 16);
-        let writes = run.draw.of(&BACKLOG_WEIGHTS);
-        let Some(absence) = run.any_allowed(&ABSENCES) else { return mixed_faults(run) };
-        run.end_at(run.election_timeouts(timeouts));
-        serve_until_the_end(run);
-        if 2 < run.replicas().len() && run.draw.one_in(RELAY_ODDS) {
-            return run.repeat(returns::relay);
+        let timeouts = START_TIMEOUTS + builder.draw.between(12, 16);
+        let writes = builder.draw.of(&BACKLOG_WEIGHTS);
+        let Some(absence) = builder.any_allowed(&ABSENCES) else { return mixed_faults(builder) };
+        builder.end_at(builder.election_timeouts(timeouts));
+        serve_until_the_end(builder);
+        if 2 < builder.replicas().len() && builder.draw.one_in(RELAY_ODDS) {
+            return builder.repeat_until_end(relay::relay);
         }
-        // A long backlog takes most of the time of a run, so there is only one.
-        let mut backlog = if run.has_peers() { run.affordable(writes) } else { 0 };
-        run.repeat(|run| returns::absence_and_return(run, absence, std::mem::take(&mut backlog)));
+        // A long backlog takes most of the time of a run, so only the first absence gets one.
+        let writes = if builder.has_peers() { builder.fewer_if_costly(writes) } else { 0 };
+        let mut backlog = (0 < writes).then_some(writes);
+        builder.repeat_until_end(|builder| returns::absence_and_return(builder, absence, backlog.take()));
     });
 }
 
 /// Chooses the cluster of a long run, and its start. The shared starts do not depend on the `faults`, so all generators of long runs
 /// have the same ones.
 fn write(script: &mut Script<'_>, faults: fn(&mut ScenarioBuilder<'_>)) {
-    ScenarioBuilder::continuing(script, |run| {
-        let start = start_of_long_run(run.system, run.seed, None);
+    ScenarioBuilder::continuing(script, |builder| {
+        let start = start_of_long_run(builder.system, builder.seed, None);
         if can_share_start(&start) {
-            let is_shared = !run.draw.one_in(OWN_START_ODDS);
-            return after_start(run, &start, is_shared, faults);
+            let is_shared = !builder.draw.one_in(OWN_START_ODDS);
+            return after_start(builder, &start, is_shared, faults);
         }
-        run.survey.start.delay = start.survey.start.delay;
-        choose_cluster(run);
-        faults(run);
+        builder.survey.start.delay = start.survey.start.delay;
+        choose_cluster(builder);
+        faults(builder);
     });
 }
 
+/// Chooses and surveys the start that the run with this `seed` shares. The `old_nodes` run the old version.
 fn start_of_long_run(
     system: &SystemDescription,
     seed: u64,
     old_nodes: Option<Target>,
 ) -> ScenarioBuilder<'_> {
-    let seed = seed / SEEDS_PER_SERIES * STARTS_PER_SERIES + (seed % SEEDS_PER_SERIES / 2).isqrt();
-    let mut start = ScenarioBuilder::new(seed, system);
+    let series = seed / SEEDS_PER_SERIES;
+    // The square root makes each start of a series serve four more seeds than the one before.
+    let start_in_series = (seed % SEEDS_PER_SERIES / 2).isqrt();
+    let mut start = ScenarioBuilder::new(series * STARTS_PER_SERIES + start_in_series, system);
     choose_cluster(&mut start);
-    let timeouts = START + start.draw.between(9, 15);
+    let timeouts = START_TIMEOUTS + start.draw.between(9, 15);
     start.end_at(start.election_timeouts(timeouts));
     serve_until_the_end(&mut start);
     start.scenario.old_nodes.extend(old_nodes);
@@ -170,7 +178,7 @@ pub(crate) fn serve_until_the_end(builder: &mut ScenarioBuilder<'_>) {
         let end = builder.scenario.duration;
         let clock_changes = if builder.draw.one_in(WALL_CLOCK_ODDS) { builder.draw.between(1, 4) } else { 0 };
         for _ in 0..clock_changes {
-            let time = builder.any_span(builder.election_timeouts(START).min(end), end);
+            let time = builder.any_span(builder.election_timeouts(START_TIMEOUTS).min(end), end);
             let node = builder.any_node();
             builder.starting_at(time, |builder| builder.set_wall_clock(node));
         }
@@ -180,12 +188,13 @@ pub(crate) fn serve_until_the_end(builder: &mut ScenarioBuilder<'_>) {
 
 /// Usually repeats one pattern of faults throughout the run, and adds up to three nemeses.
 fn mixed_faults(builder: &mut ScenarioBuilder<'_>) {
-    let timeouts = START + builder.draw.between(9, 15);
-    let start = builder.election_timeouts(START);
-    let pause = builder
-        .draw
-        .one_in(LONG_PAUSE_ODDS)
-        .then(|| builder.any_span(builder.long_time(), builder.long_time() * 2));
+    let timeouts = START_TIMEOUTS + builder.draw.between(9, 15);
+    let start = builder.election_timeouts(START_TIMEOUTS);
+    let pause = if builder.draw.one_in(LONG_PAUSE_ODDS) {
+        Some(builder.any_span(builder.long_outage_min(), builder.long_outage_min() * 2))
+    } else {
+        None
+    };
     builder.end_at(builder.election_timeouts(timeouts) + pause.unwrap_or_default());
     serve_until_the_end(builder);
     if let Some(pause) = pause {
@@ -199,18 +208,20 @@ fn mixed_faults(builder: &mut ScenarioBuilder<'_>) {
     // walk. A pattern that the system rules out passes its share on to the last two.
     match (builder.draw.below(12), outage) {
         (0..3, _) => nemeses = nemeses.max(1),
-        (3..5, _) if disks::may_damage_a_disk(builder) => builder.repeat(disks::damaged_disk),
+        (3..5, _) if disks::may_damage_a_disk(builder) => builder.repeat_until_end(disks::damaged_disk),
         (5, _) if builder.allows(&KILL_AT_FILE) && builder.allows(&POWER_LOSS_AT_FILE) => {
-            builder.repeat(disks::unsynced_data)
+            builder.repeat_until_end(disks::unsynced_data)
         }
-        (3..10, Some(outage)) => builder.repeat(|builder| outage_of_busy_nodes(builder, outage)),
-        _ => builder.repeat(|builder| walk::make_rounds(builder, 4)),
+        (3..10, Some(outage)) => builder.repeat_until_end(|builder| outage_of_busy_nodes(builder, outage)),
+        _ => builder.repeat_until_end(|builder| walk::make_rounds(builder, ROUNDS_PER_WALK)),
     }
     add_nemeses(builder, nemeses);
     choose_final_checks(builder);
     leave_only_a_quorum(builder, BARE_QUORUM_ODDS);
     builder.starting_at(start, |builder| contention::add_bursts(builder, builder.scenario.duration - start));
-    if let Some(command) = builder.any_command().filter(|_| builder.draw.one_in(REPEATED_COMMAND_ODDS)) {
+    if let Some(command) = builder.any_command()
+        && builder.draw.one_in(REPEATED_COMMAND_ODDS)
+    {
         builder.starting_at(builder.election_timeouts(1), |builder| repeat_command(builder, command));
     }
     if builder.can_change_members() && builder.draw.one_in(MEMBERSHIP_CHANGE_ODDS) {
@@ -227,9 +238,11 @@ fn repeat_command(builder: &mut ScenarioBuilder<'_>, command: usize) {
     }
 }
 
+/// Adds one nemesis from each of `count` different classes, as far as the system allows them.
 fn add_nemeses(builder: &mut ScenarioBuilder<'_>, count: u64) {
-    let possible =
-        |faults: &[Fault]| Vec::from_iter(faults.iter().copied().filter(|it| allows_nemesis(builder, *it)));
+    let possible = |faults: &[Fault]| {
+        Vec::from_iter(faults.iter().copied().filter(|fault| allows_nemesis(builder, *fault)))
+    };
     let mut classes = Vec::from(NEMESES.map(|(faults, timing, weight)| (possible(faults), timing, weight)));
     classes.retain(|(faults, ..)| !faults.is_empty());
     let timeout = builder.election_timeouts(1);

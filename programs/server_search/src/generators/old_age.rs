@@ -4,7 +4,7 @@
 //! Idle time costs CPU, so the old walks of a round have consecutive seeds and share one start. A restart makes a
 //! process young again, so most of these walks use their first restart to look for lost data.
 
-use super::audit::audit_quorums;
+use super::audit::{ALL_QUORUMS, audit_quorums};
 use super::parts::ScenarioBuilder;
 use super::parts::load::Load;
 use super::parts::load::Request::{Delete, Write, WriteNewKey};
@@ -38,7 +38,10 @@ pub(super) enum OldWalk {
 /// walk does.
 pub(super) fn grow_old(start: &mut ScenarioBuilder<'_>, round: u64, number: u64) -> Option<OldWalk> {
     let system = start.system;
-    let surveyor = system.surveyor.as_ref().filter(|_| number < CHEAP_RUNS && can_share_start(start))?;
+    let surveyor = system.surveyor.as_ref()?;
+    if CHEAP_RUNS <= number || !can_share_start(start) {
+        return None;
+    }
     let aging = survey_aging(start, surveyor, round);
     let runs = if aging.is_cheap { CHEAP_RUNS } else { COSTLY_RUNS };
     if runs <= number || aging.age == Span::ZERO {
@@ -47,7 +50,10 @@ pub(super) fn grow_old(start: &mut ScenarioBuilder<'_>, round: u64, number: u64)
     // Every second old walk meets a chore, and those walks go through the chores in turn.
     let turn = round.wrapping_mul(runs / 2).wrapping_add(number / 2);
     let count = aging.chores.len().max(1) as u64;
-    if let Some(chore) = aging.chores.get((turn % count) as usize).filter(|_| number % 2 == 1) {
+    if number % 2 == 1
+        && let Some(chore) = aging.chores.get((turn % count) as usize)
+    {
+        // Idle until one election timeout before the chore.
         let first_fault = time_of_first_fault(start) + start.survey.start.delay;
         let age = Span::millis(millis(chore.at - start.election_timeouts(1) - first_fault));
         if Span::ZERO < age {
@@ -65,14 +71,15 @@ pub(super) fn write(builder: &mut ScenarioBuilder<'_>, old: &OldWalk) {
         OldWalk::Restart => {
             update_everything(builder);
             // Drivers start about once per election timeout, and some must have ended before the restart.
-            builder.wait(builder.election_timeouts(if builder.survey.start.suite.is_some() { 3 } else { 0 }));
+            let timeouts = if builder.survey.start.suite.is_some() { 3 } else { 0 };
+            builder.wait(builder.election_timeouts(timeouts));
         }
         OldWalk::MeetChore(chore, turn) => meet_chore(builder, chore, *turn),
     }
     if builder.system.declaration.has_clients {
-        audit_quorums(builder, usize::MAX);
+        audit_quorums(builder, ALL_QUORUMS);
     } else if let Some(ending) = builder.any_allowed(&super::audit::AUDIT_ENDINGS) {
-        builder.during(ending, &builder.nodes_for(ending), |_| {});
+        builder.instant_outage(ending, &builder.nodes_for(ending));
         builder.wait(builder.time_to_return());
     }
 }
@@ -80,16 +87,16 @@ pub(super) fn write(builder: &mut ScenarioBuilder<'_>, old: &OldWalk) {
 /// Updates data through all workloads, because each may store its data in a different way.
 fn update_everything(builder: &mut ScenarioBuilder<'_>) {
     builder.scenario.operations.workloads.clear();
-    builder.load(Load::of(&[WriteNewKey, Write, WriteNewKey, Delete], 8).over(builder.updates(4)));
-    builder.wait(builder.updates(4));
+    builder.load(Load::of(&[WriteNewKey, Write, WriteNewKey, Delete], 8).over(builder.time_for_updates(4)));
+    builder.wait(builder.time_for_updates(4));
 }
 
 /// Runs updates, and usually a fault at a file operation, during a chore that begins one election timeout from now.
 fn meet_chore(builder: &mut ScenarioBuilder<'_>, chore: &Chore, turn: u64) {
     let begin = builder.schedule.now + builder.election_timeouts(1);
     update_everything(builder);
-    builder.schedule.now = begin - builder.updates(2);
-    let length = chore.length + builder.updates(6);
+    builder.schedule.now = begin - builder.time_for_updates(2);
+    let length = chore.length + builder.time_for_updates(6);
     // Each choice has the fault at a file, the outage that follows it, and how many operations it can aim at.
     let mut faults = vec![
         ((FileFault::Crash, &POWER_LOSS, chore.operations), POWER_LOSS_WEIGHT),
@@ -99,8 +106,9 @@ fn meet_chore(builder: &mut ScenarioBuilder<'_>, chore: &Chore, turn: u64) {
     faults.retain(|((fault, ending, operations), _)| {
         builder.system.supports(fault.kind()) && builder.allows(ending) && 0 < *operations
     });
-    if turn % 3 == 1 || faults.is_empty() {
-        // An update may slip in between two steps of the chore.
+    let has_only_updates = turn % 3 == 1 || faults.is_empty();
+    if has_only_updates {
+        // Slow the chore down, so that an update may slip in between two of its steps.
         builder.begin_for(&SLOW_DISK, &chore.nodes, length);
         builder.load(Load::of(&[WriteNewKey], 16).over(length));
         return builder.wait(builder.election_timeouts(1));
@@ -113,6 +121,6 @@ fn meet_chore(builder: &mut ScenarioBuilder<'_>, chore: &Chore, turn: u64) {
         builder.act(Action::FileFault { node: *node, fault, nth, counts_all: false, after_growth: false });
     }
     builder.wait(length + builder.election_timeouts(1) / 4);
-    builder.during(ending, &nodes, |_| {});
+    builder.instant_outage(ending, &nodes);
     builder.wait(builder.time_to_return());
 }

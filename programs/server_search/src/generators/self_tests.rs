@@ -19,6 +19,8 @@ const LIKE_LONG_RUN_ODDS: u64 = 5;
 const SHORT_STALLS_ODDS: u64 = 4;
 const SHORT_STALL_PPM: u32 = 900_000;
 const FREQUENT_STALL_PPM: u32 = 600_000;
+
+/// Whether the system is a program that tests itself, and whose threads may be stalled.
 fn stalls_a_self_test(builder: &ScenarioBuilder<'_>) -> bool {
     let tests_itself = !builder.system.declaration.has_clients && !builder.system.declaration.converges;
     tests_itself
@@ -31,9 +33,8 @@ fn stalls_a_self_test(builder: &ScenarioBuilder<'_>) -> bool {
 pub(super) fn stalls_without_clients(builder: &mut ScenarioBuilder<'_>) {
     if stalls_a_self_test(builder) && !builder.draw.one_in(NO_STALLS_ODDS) {
         let ppm = builder.draw.any_of(&STALL_PPM_CHOICES);
-        let before = builder
-            .draw
-            .of(&[(builder.election_timeouts(1), EARLY_END_WEIGHT), (builder.scenario.duration, 1)]);
+        let ends = [(builder.election_timeouts(1), EARLY_END_WEIGHT), (builder.scenario.duration, 1)];
+        let before = builder.draw.of(&ends);
         stall_from_the_start(builder, STALL, ppm, before);
     }
 }

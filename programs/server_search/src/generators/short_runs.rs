@@ -60,13 +60,13 @@ enum Starts {
 }
 
 pub(crate) fn write_walk(script: &mut Script<'_>) {
-    write(script, Starts::YoungAndOld, |run, old| {
-        choose_leader_and_follower(run);
+    write(script, Starts::YoungAndOld, |builder, old| {
+        choose_leader_and_follower(builder);
         match old {
-            Some(old) => old_age::write(run, &old),
+            Some(old) => old_age::write(builder, &old),
             None => {
-                choose_failed_read(run);
-                walk::write(run);
+                choose_failed_read(builder);
+                walk::write(builder);
             }
         }
     });
@@ -74,10 +74,10 @@ pub(crate) fn write_walk(script: &mut Script<'_>) {
 
 pub(crate) fn write_situations(script: &mut Script<'_>) {
     let round = script.seed / script.runs_per_round;
-    write(script, Starts::OfUsualSize, |run, _| {
-        run.survey.triggers = triggers_of_transfers(&calibrated_start(run.system, round));
-        choose_leader_and_follower(run);
-        situations::write(run);
+    write(script, Starts::OfUsualSize, |builder, _| {
+        builder.survey.triggers = triggers_of_transfers(&calibrated_start(builder.system, round));
+        choose_leader_and_follower(builder);
+        situations::write(builder);
     });
     script.situations = Some(situations::table(&calibrated_start(script.system, round)));
 }
@@ -96,15 +96,15 @@ pub(crate) fn write_any_window(script: &mut Script<'_>) {
 /// Writes a run with the `wanted` window. If the start can't have that window, as with a single node, it gets the
 /// window whose turn it is.
 pub(crate) fn write_window(script: &mut Script<'_>, wanted: Option<&'static Window>) {
-    write(script, Starts::Young, |run, _| {
+    write(script, Starts::Young, |builder, _| {
         let (window, turn) = match wanted {
-            Some(window) if (window.needs)(run) => (window, run.seed),
-            _ => window_in_turn(run),
+            Some(window) if (window.needs)(builder) => (window, builder.seed),
+            _ => window_in_turn(builder),
         };
-        run.draw.take_turn(turn);
-        run.window = Some(window.name);
-        choose_leader_and_follower(run);
-        (window.write)(run);
+        builder.draw.take_turn(turn);
+        builder.window = Some(window.name);
+        choose_leader_and_follower(builder);
+        (window.write)(builder);
     });
 }
 
@@ -120,6 +120,7 @@ fn window_in_turn(builder: &ScenarioBuilder<'_>) -> (&'static Window, u64) {
     let windows = WINDOWS.iter().filter(|window| (window.needs)(builder));
     let mut order =
         Vec::from_iter(windows.flat_map(|window| (0..weight(window)).map(move |number| (window, number))));
+    // Each run is placed a quarter of the way into its own share of the pass, in integer arithmetic.
     order.sort_shared_by_key(|(window, number)| (4 * number + 1) * 1_000 / weight(window));
     let passes = builder.seed / order.len() as u64;
     let place = builder.seed % order.len() as u64;
@@ -134,46 +135,58 @@ fn write(
     faults: impl FnOnce(&mut ScenarioBuilder<'_>, Option<OldWalk>),
 ) {
     let runs_per_round = script.runs_per_round;
-    ScenarioBuilder::continuing(script, |run| {
-        let round = run.seed / runs_per_round;
-        let place = run.seed % runs_per_round;
+    ScenarioBuilder::continuing(script, |builder| {
+        let round = builder.seed / runs_per_round;
+        let place = builder.seed % runs_per_round;
         let first_start = round * STARTS_PER_ROUND;
-        let calibrated = start_of_short_runs(run.system, first_start);
-        run.survey.calibration = calibrate(&calibrated);
-        let step = if run.survey.calibration.starts_slowly() { 2 } else { 1 };
-        let server = run.system.declaration.server.as_ref();
-        let early = server.and_then(|server| start_for_early_run(&server.settings, place));
-        let number = early.unwrap_or(place * STARTS_PER_ROUND / runs_per_round / step * step);
-        let is_avoided = starts == Starts::OfUsualSize && early.is_none() && UNUSUAL_STARTS.contains(&number);
-        let number_used = if is_avoided { number - step } else { number };
-        let mut start = start_of_short_runs(run.system, first_start + number_used);
-        let among_old = place.checked_sub((OLD_START * runs_per_round).div_ceil(STARTS_PER_ROUND));
-        let among_old = among_old.filter(|_| starts == Starts::YoungAndOld && number == OLD_START);
-        let old = among_old.and_then(|number| grow_old(&mut start, round, number));
-        if let Some(update) = &mut run.survey.calibration.update {
-            *update = (*update + time_in_transit(&start) - time_in_transit(&calibrated))
-                .max(time_in_transit(&start));
+        let calibrated = start_of_short_runs(builder.system, first_start);
+        builder.survey.calibration = calibrate(&calibrated);
+        let number = start_in_round(builder, starts, place, runs_per_round);
+        let mut start = start_of_short_runs(builder.system, first_start + number);
+        let first_old_place = (OLD_START * runs_per_round).div_ceil(STARTS_PER_ROUND);
+        let may_grow_old = starts == Starts::YoungAndOld && number == OLD_START && first_old_place <= place;
+        let old = if may_grow_old { grow_old(&mut start, round, place - first_old_place) } else { None };
+        // The calibration was measured on another start, so correct it for the links and disks of this one.
+        if let Some(update) = &mut builder.survey.calibration.update {
+            let transit = time_in_transit(&start);
+            *update = (*update + transit - time_in_transit(&calibrated)).max(transit);
         }
         // One run just after the middle of a round has a fault during its first start.
         let is_shared = place != runs_per_round * 8 / 15;
-        after_start(run, &start, is_shared, |run| short_run(run, |run| faults(run, old)));
+        after_start(builder, &start, is_shared, |builder| short_run(builder, |builder| faults(builder, old)));
     });
+}
+
+/// Which of its round's starts the run at `place` uses. Consecutive runs share a start.
+fn start_in_round(builder: &ScenarioBuilder<'_>, starts: Starts, place: u64, runs_per_round: u64) -> u64 {
+    if let Some(server) = &builder.system.declaration.server
+        && let Some(number) = start_for_early_run(&server.settings, place)
+    {
+        return number;
+    }
+    let step = if builder.survey.calibration.starts_slowly() { 2 } else { 1 };
+    let proportional = place * STARTS_PER_ROUND / runs_per_round;
+    let number = proportional - proportional % step;
+    let is_avoided = starts == Starts::OfUsualSize && UNUSUAL_STARTS.contains(&number);
+    if is_avoided { number - step } else { number }
 }
 
 /// Estimates how long an update spends in links and disks, whose speeds differ from start to start.
 fn time_in_transit(start: &ScenarioBuilder<'_>) -> Span {
-    let most =
+    let longest =
         |time: &Distribution| if let Distribution::Uniform { max, .. } = time { *max } else { Span::ZERO };
-    let scenario = &start.scenario;
-    most(&scenario.network.latency) * if start.has_peers() { 2 } else { 0 } + most(&scenario.disk.sync) * 2
+    let packets = if start.has_peers() { 2 } else { 0 };
+    let syncs = 2;
+    longest(&start.scenario.network.latency) * packets + longest(&start.scenario.disk.sync) * syncs
 }
 
 /// Chooses and surveys the cluster of the shared start with this seed.
 pub(super) fn start_of_short_runs(system: &SystemDescription, seed: u64) -> ScenarioBuilder<'_> {
     let mut start = ScenarioBuilder::new(seed, system);
     let mut sizes = cluster_sizes(&start);
-    let usual = sizes[0].0;
-    sizes.retain(|(size, _)| *size != usual && UNUSUAL_STARTS.contains(&(seed % STARTS_PER_ROUND)));
+    let (usual, _) = sizes[0];
+    let is_unusual_start = UNUSUAL_STARTS.contains(&(seed % STARTS_PER_ROUND));
+    sizes.retain(|(size, _)| is_unusual_start && *size != usual);
     let nodes = if sizes.is_empty() { usual } else { start.draw.of(&sizes) };
     choose_cluster_of(&mut start, nodes);
     choose_host_faults(&mut start);
@@ -194,14 +207,16 @@ pub(super) fn short_run(builder: &mut ScenarioBuilder<'_>, faults: impl FnOnce(&
     let start = time_of_first_fault(builder);
     builder.wait(start);
     faults(builder);
-    // The writes of background clients take time, and can hide a loss.
+    // Background clients usually stop before the faults, because their writes take time and can hide a loss.
     let has_own_load =
         builder.window.is_none() || builder.is_leaderless() || builder.draw.one_in(QUIET_WINDOW_ODDS);
     let age = builder.survey.start.age;
-    if builder.is_idle || Span::ZERO < age || has_own_load && !has_holding_clients(builder) {
-        builder.scenario.workload.iter_mut().for_each(|workload| workload.stop = Some(start - age));
+    let is_old = Span::ZERO < age;
+    let stops_clients = builder.is_idle || is_old || (has_own_load && !has_holding_clients(builder));
+    if stops_clients && let Some(workload) = &mut builder.scenario.workload {
+        workload.stop = Some(start - age);
     }
-    builder.end_at(builder.last_time() + builder.updates(4));
+    builder.end_at(builder.last_time() + builder.time_for_updates(4));
     many_stalls_without_clients(builder);
     choose_final_checks(builder);
     leave_only_a_quorum(builder, BARE_QUORUM_ODDS);
@@ -223,7 +238,8 @@ fn choose_leader_and_follower(builder: &mut ScenarioBuilder<'_>) {
         builder.survey.calibration.failover =
             builder.survey.calibration.failover.max(Some(builder.election_timeouts(1)));
     }
-    let followers = &ranking[1.min(ranking.len() - 1)..];
+    // A single node plays both parts.
+    let followers = if ranking.len() == 1 { &ranking[..] } else { &ranking[1..] };
     builder.leader = ranking[0];
     builder.follower = if builder.draw.one_in(BUSIEST_FOLLOWER_ODDS) {
         followers[0]

@@ -40,9 +40,11 @@ pub(super) fn after_start(
     own.settings = started.settings;
     // A setup must run without faults, so a start that has one is always shared.
     let is_shared = is_shared || own.setup.is_some();
-    builder.scenario.shared_start = started.shared_start.filter(|_| is_shared && can_share_start(builder));
+    let resumes_checkpoint = is_shared && can_share_start(builder);
+    builder.scenario.shared_start = if resumes_checkpoint { started.shared_start } else { None };
     faults(builder);
     if builder.scenario.shared_start.is_some() {
+        // The run must begin exactly as its shared start did, so undo what `faults` has changed about that time.
         let own = &mut builder.scenario;
         let stop = own.workload.as_ref().and_then(|workload| workload.stop);
         own.workload = started.workload.map(|workload| Workload { stop, ..workload });
@@ -61,7 +63,7 @@ pub(super) fn after_start(
 
 /// Adds one outage during the first start. It ends before the other faults begin, and is not postponed with them.
 fn add_outage_in_first_start(builder: &mut ScenarioBuilder<'_>) {
-    // A deployment whose first start fails is not rolled out.
+    // Skip systems whose services wait for each other: a deployment whose first start fails is not rolled out.
     if builder.system.declaration.roles.any_deployment(|it| !it.after.is_empty()) {
         return;
     }
@@ -76,6 +78,7 @@ fn add_outage_in_first_start(builder: &mut ScenarioBuilder<'_>) {
     } else {
         builder.any_node()
     };
+    // A separate builder writes the outage, because the run's own schedule is postponed.
     let mut early = ScenarioBuilder::new(builder.seed, builder.system);
     early.scenario = builder.scenario.clone();
     early.survey = builder.survey.clone();
@@ -83,5 +86,6 @@ fn add_outage_in_first_start(builder: &mut ScenarioBuilder<'_>) {
     early.wait(at);
     early.during(outage, &[node], |early| early.wait_between(Span::ZERO, half));
     early.write_outages();
-    builder.scenario.timeline = early.schedule.finish().0;
+    let (timeline, ..) = early.schedule.finish();
+    builder.scenario.timeline = timeline;
 }

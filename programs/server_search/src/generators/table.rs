@@ -47,9 +47,12 @@ static ROWS: [Row; 9] = [
 /// See [`ScenarioWriter::share`]. A generator for state machines runs on a server only if the user names it.
 pub(crate) fn share(generator: &Generator, system: &SystemDescription) -> Option<u64> {
     let Some(row) = Row::of(generator) else { return Some(0) };
-    let suits = (generator.name != SITUATIONS.name || situations::is_cluster(system))
-        && (generator.name != FIRST_FAULTS.name || Shape::of(system) == Shape::Application)
-        && windows::named(generator.name).is_none_or(|window| short_runs::has_window(system, window));
+    let suits = match windows::named(generator.name) {
+        Some(window) => short_runs::has_window(system, window),
+        None if generator.name == SITUATIONS.name => situations::is_cluster(system),
+        None if generator.name == FIRST_FAULTS.name => Shape::of(system) == Shape::Application,
+        None => true,
+    };
     suits.then(|| row.shares[Shape::of(system) as usize])
 }
 
@@ -72,10 +75,13 @@ impl Row {
         ROWS.iter().find(|row| row.generator.name == name)
     }
 
+    /// The system's share. A generator that is not in its mix has the share for a cluster, or else one run.
     fn runs_per_round(&self, system: &SystemDescription) -> u64 {
-        let shape = Some(Shape::of(system)).filter(|shape| *shape != Shape::WithGlue);
-        let shares =
-            [shape.unwrap_or(Shape::Surveyed), Shape::Cluster].map(|shape| self.shares[shape as usize]);
+        let shape = match Shape::of(system) {
+            Shape::WithGlue => Shape::Surveyed,
+            shape => shape,
+        };
+        let shares = [shape, Shape::Cluster].map(|shape| self.shares[shape as usize]);
         shares.into_iter().find(|share| 0 < *share).unwrap_or(1)
     }
 }

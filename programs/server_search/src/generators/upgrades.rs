@@ -12,6 +12,7 @@ use seaworthy_search::generators::upgrades::write_rollout;
 /// have a weight of 1.
 const USUAL_SIZE_WEIGHT: u32 = 14;
 const DECLARED_FIVE_WEIGHT: u32 = 5;
+
 pub(super) fn write(script: &mut Script<'_>) {
     let unit = servers_to_upgrade(script);
     write_rollout(script, unit, clients_of_servers);
@@ -19,9 +20,9 @@ pub(super) fn write(script: &mut Script<'_>) {
 
 /// Chooses the cluster. Returns the rollout's unit of time, which is an election timeout.
 fn servers_to_upgrade(script: &mut Script<'_>) -> Span {
-    let unit = ScenarioBuilder::continuing(script, |run| {
-        choose_cluster(run);
-        run.election_timeouts(1)
+    let unit = ScenarioBuilder::continuing(script, |builder| {
+        choose_cluster(builder);
+        builder.election_timeouts(1)
     });
     let system = &script.system.declaration;
     let weight_of_five = if system.design.cluster_sizes.contains(&5) { DECLARED_FIVE_WEIGHT } else { 1 };
@@ -33,8 +34,8 @@ fn servers_to_upgrade(script: &mut Script<'_>) -> Span {
 }
 
 fn clients_of_servers(script: &mut Script<'_>) {
-    ScenarioBuilder::continuing(script, |run| {
-        serve_until_the_end(run);
-        await_old_version(run);
+    ScenarioBuilder::continuing(script, |builder| {
+        serve_until_the_end(builder);
+        await_old_version(builder);
     });
 }

@@ -9,7 +9,7 @@
 
 mod odds;
 
-use super::audit::audit_quorums;
+use super::audit::{ALL_QUORUMS, audit_quorums};
 use super::parts::load::Load;
 use super::parts::load::Request::{self, *};
 use super::parts::outages::*;
@@ -81,8 +81,21 @@ const UPDATES: [&[Request]; 5] =
 /// How many of the first updates in a run can add a key. The number is limited because the final reads ask each node for each key.
 const EARLY_UPDATES: usize = 18;
 
+/// One run in this many leaves the system idle during a long outage.
+const IDLE_RUN_PERIOD: u64 = 16;
+const IDLE_RUN_PERIOD_WITHOUT_CLIENTS: u64 = 2;
+
+/// The most rounds of a walk, multiplied by its nodes, since the cost of a round grows with the cluster. A round without
+/// an election is cheaper.
+const NODE_ROUNDS_MAX: u64 = 36;
+const NODE_ROUNDS_MAX_IF_LEADERLESS: u64 = 60;
+const ROUNDS_MAX_IF_SLOW: u64 = 5;
+const ROUNDS_MAX_WITHOUT_CLIENTS: u64 = 3;
+
+/// The choices that last for a whole walk, and the state of its current round.
 struct Walk {
     odds: WalkOdds,
+    /// The few kinds of moves that this walk makes, each with its weight.
     kinds: Vec<(Move, u32)>,
     /// The outages with which a round can restart its node.
     endings: Vec<&'static Outage>,
@@ -104,7 +117,6 @@ struct Walk {
 /// Writes the moves of a short run.
 pub(super) fn write(builder: &mut ScenarioBuilder<'_>) {
     let has_clients = builder.system.declaration.has_clients;
-    let is_slow = builder.survey.calibration.starts_slowly();
     let odds = WalkOdds::of(builder);
     builder.scenario.operations.fresh_keys = Ppm::ZERO;
     // One run in 6 has a growing state, 3 use a single key, and 2 keep the keys that they drew.
@@ -118,24 +130,31 @@ pub(super) fn write(builder: &mut ScenarioBuilder<'_>) {
         let bytes = builder.draw.any_of(&odds::LONG_VALUE_BYTES);
         builder.use_values_of(bytes);
     }
-    let runs_per_idle_one = if has_clients { 16 } else { 2 };
-    if builder.seed % runs_per_idle_one == runs_per_idle_one - 1 {
-        builder.draw.take_turn(builder.seed / runs_per_idle_one);
+    let idle_period = if has_clients { IDLE_RUN_PERIOD } else { IDLE_RUN_PERIOD_WITHOUT_CLIENTS };
+    if builder.seed % idle_period == idle_period - 1 {
+        builder.draw.take_turn(builder.seed / idle_period);
         return long_outage_of_idle_system(builder);
     }
-    // The cost of a round grows with the cluster, and a round without an election is cheap.
-    let rounds_for_size =
-        if builder.is_leaderless() { 60 } else { 36 } / builder.scenario.cluster.nodes.clamp(3, 9);
-    let rounds_with_clients = if is_slow { 5 } else { rounds_for_size };
-    let most = if has_clients { rounds_with_clients } else { 3 };
     let start = builder.schedule.now;
+    let most = rounds_max(builder);
     let rounds = builder.draw.between(most / 2, most);
     make_rounds(builder, rounds);
     if builder.can_change_members() && builder.draw.happens(odds.changes_members) {
         builder.starting_at(start, ScenarioBuilder::change_members);
     } else if has_clients && builder.draw.happens(odds.audit) {
-        audit_quorums(builder, usize::MAX);
+        audit_quorums(builder, ALL_QUORUMS);
     }
+}
+
+fn rounds_max(builder: &ScenarioBuilder<'_>) -> u64 {
+    if !builder.system.declaration.has_clients {
+        return ROUNDS_MAX_WITHOUT_CLIENTS;
+    }
+    if builder.survey.calibration.starts_slowly() {
+        return ROUNDS_MAX_IF_SLOW;
+    }
+    let node_rounds = if builder.is_leaderless() { NODE_ROUNDS_MAX_IF_LEADERLESS } else { NODE_ROUNDS_MAX };
+    node_rounds / builder.scenario.cluster.nodes.clamp(3, 9)
 }
 
 /// Gives the system some work, and then leaves it idle while a node or a service is out, often together with one more
@@ -143,7 +162,7 @@ pub(super) fn write(builder: &mut ScenarioBuilder<'_>) {
 fn long_outage_of_idle_system(builder: &mut ScenarioBuilder<'_>) {
     let odds = WalkOdds::of(builder);
     builder.is_idle = true;
-    builder.load(Load::writes(4).over(builder.updates(4)));
+    builder.load(Load::writes(4).over(builder.time_for_updates(4)));
     builder.wait_between(Span::ZERO, builder.election_timeouts(2));
     let absences = builder.allowed(&[&KILL, &STOP, &ISOLATION, &POWER_LOSS, &PAUSE]);
     if absences.is_empty() {
@@ -153,26 +172,28 @@ fn long_outage_of_idle_system(builder: &mut ScenarioBuilder<'_>) {
     nodes.retain(|node| !builder.has_test_commands_at(*node) || builder.services().len() == 1);
     let node = if nodes.is_empty() { builder.leader } else { builder.draw.in_turn(&nodes) };
     let absence = builder.draw.in_turn(&absences);
-    let length = builder.long_length();
+    let length = builder.any_long_outage_length();
     let mut out =
         if builder.draw.happens(odds.idle_service_out) { builder.service_of(node) } else { vec![node] };
     nodes.retain(|other| !out.contains(other));
-    if builder.draw.in_turn(&[false, true]) && !nodes.is_empty() {
+    let has_second_node = builder.draw.in_turn(&[false, true]);
+    if has_second_node && !nodes.is_empty() {
         out.push(builder.draw.any_of(&nodes));
     }
     builder.during(absence, &out, |builder| builder.wait(length));
     builder.wait(builder.time_to_return());
-    builder.load(Load::mixed(6).over(builder.updates(6)));
+    builder.load(Load::mixed(6).over(builder.time_for_updates(6)));
 }
 
 /// Draws the kinds of moves, makes the given number of rounds, and ends all their outages.
 pub(super) fn make_rounds(builder: &mut ScenarioBuilder<'_>, rounds: u64) {
     let mut walk = Walk::new(builder, rounds);
-    builder.load(Load::of(walk.updates, 3).over(builder.updates(3)));
+    builder.load(Load::of(walk.updates, 3).over(builder.time_for_updates(3)));
     walk.change_quorum(builder);
+    // Each condition begins when a random number of rounds is left, and lasts until the end of the walk.
     let mut conditions = Vec::new();
-    for (outage, runs) in CONDITIONS {
-        if builder.allows(outage) && builder.draw.one_in(runs) {
+    for (outage, odds) in CONDITIONS {
+        if builder.allows(outage) && builder.draw.one_in(odds) {
             conditions.push((outage, builder.draw.between(rounds.div_ceil(2), rounds)));
         }
     }
@@ -190,12 +211,18 @@ pub(super) fn make_rounds(builder: &mut ScenarioBuilder<'_>, rounds: u64) {
 fn choose_kinds(builder: &mut ScenarioBuilder<'_>) -> Vec<(Move, u32)> {
     let mut rest = Vec::from_iter(MOVES.into_iter().filter(|(kind, _)| allows(builder, *kind)));
     let count = rest.len().min(builder.draw.between(3, 7) as usize);
-    let choose = |number| {
-        let weights = Vec::from_iter(rest.iter().map(|(_, weight)| *weight).enumerate());
+    let mut chosen = Vec::new();
+    for _ in 0..count {
         // The seed decides the first kind, so that even a short sweep tries every kind.
-        rest.remove(if number == 0 { builder.seed as usize % rest.len() } else { builder.draw.of(&weights) })
-    };
-    (0..count).map(choose).collect()
+        let position = if chosen.is_empty() {
+            builder.seed as usize % rest.len()
+        } else {
+            let weights = Vec::from_iter(rest.iter().map(|(_, weight)| *weight).enumerate());
+            builder.draw.of(&weights)
+        };
+        chosen.push(rest.remove(position));
+    }
+    chosen
 }
 
 fn allows(builder: &ScenarioBuilder<'_>, kind: Move) -> bool {
@@ -214,13 +241,19 @@ impl Walk {
         let odds = WalkOdds::of(builder);
         let restarts = builder.draw.happens(odds.restarts);
         let has_minority = 2 < builder.replicas().len() && builder.draw.happens(odds.minority_out);
+        let kinds = choose_kinds(builder);
+        let mut endings = Vec::new();
+        if restarts {
+            for _ in 0..2 {
+                endings.extend(builder.any_allowed(&ENDINGS));
+            }
+        }
+        let absence = builder.any_allowed(&MINORITIES);
         Self {
             odds,
-            kinds: choose_kinds(builder),
-            endings: (0..if restarts { 2 } else { 0 })
-                .filter_map(|_| builder.any_allowed(&ENDINGS))
-                .collect(),
-            absence: builder.any_allowed(&MINORITIES).filter(|_| has_minority),
+            kinds,
+            endings,
+            absence: if has_minority { absence } else { None },
             updates: builder.draw.any_of(&UPDATES),
             updates_made: 0,
             focus: builder.leader,
@@ -269,17 +302,17 @@ impl Walk {
         }
         // A read during an election is retried, and so is among the first that a new leader gets.
         let count = if builder.is_leaderless() { 0 } else { builder.draw.below(3) };
-        let length = builder.failover() + builder.survey.calibration.restart;
+        let length = builder.any_failover_time() + builder.survey.calibration.restart;
         builder.load(Load::reads(count).at(&self.quorum).over(length));
         Self::read(builder, &self.quorum, 2);
-        self.update(builder, &self.quorum.clone(), 1, builder.update_time());
+        self.update(builder, &self.quorum.clone(), 1, builder.current_update_time());
     }
 
     /// Makes one move of this kind, after a few updates.
     fn make(&mut self, builder: &mut ScenarioBuilder<'_>, kind: Move) {
         // Updates are in progress when the move comes, or have just ended.
         let count = builder.draw.of(&odds::UPDATES_BEFORE_MOVE);
-        let moment = builder.moment();
+        let moment = builder.any_brief_time();
         let [at_focus, at_quorum, anywhere] = odds::UPDATE_TARGET_WEIGHTS;
         let nodes = builder
             .draw
@@ -297,31 +330,11 @@ impl Walk {
                 self.lose_unsynced_updates(builder, outage)
             }
             Out(outage) => {
-                let nodes = self.nodes_for(builder, outage);
+                let nodes = self.choose_victims(builder, outage);
                 self.take_out(builder, outage, &nodes);
             }
-            Command => {
-                let running = builder.nodes_but(&builder.nodes_with(&ENDINGS));
-                let one = [if running.contains(&self.focus) { self.focus } else { Target::Any }];
-                let [at_one, at_leader, at_all] = odds::COMMAND_TARGET_WEIGHTS;
-                let nodes = builder.draw.of(&[
-                    (&one[..], at_one),
-                    (&[Target::Leader], at_leader),
-                    (&running, at_all),
-                ]);
-                builder.give_any_command(nodes);
-            }
-            Backlog => {
-                let count = builder.draw.any_magnitude(3) * 4;
-                let count = builder.affordable(count);
-                let clients = builder.draw.any_of(&odds::BACKLOG_CLIENTS);
-                let length = builder.updates(count) / builder.draw.any_of(&odds::BACKLOG_SPEEDS);
-                for (updates, count) in [(self.updates, count / 4), (&[Write], count - count / 4)] {
-                    builder.load(
-                        Load::of(updates, count).at(&[Target::Leader]).by_clients(clients).over(length / 2),
-                    );
-                }
-            }
+            Command => self.give_command(builder),
+            Backlog => self.write_backlog(builder),
             WallClock => builder.set_wall_clock(self.focus),
             LostDisk => {
                 self.focus = builder.node_with_bad_disk();
@@ -330,10 +343,30 @@ impl Walk {
         }
     }
 
+    fn give_command(&self, builder: &mut ScenarioBuilder<'_>) {
+        let running = builder.running_nodes();
+        let focus = [if running.contains(&self.focus) { self.focus } else { Target::Any }];
+        let [at_focus, at_leader, at_all] = odds::COMMAND_TARGET_WEIGHTS;
+        let targets = [(&focus[..], at_focus), (&[Target::Leader], at_leader), (&running, at_all)];
+        let nodes = builder.draw.of(&targets);
+        builder.give_any_command(nodes);
+    }
+
+    /// Sends the leader 4 to 32 updates. The first quarter follows the walk's pattern, and the rest adds no keys.
+    fn write_backlog(&self, builder: &mut ScenarioBuilder<'_>) {
+        let count = builder.draw.any_magnitude(3) * 4;
+        let count = builder.fewer_if_costly(count);
+        let clients = builder.draw.any_of(&odds::BACKLOG_CLIENTS);
+        let length = builder.time_for_updates(count) / builder.draw.any_of(&odds::BACKLOG_SPEEDS);
+        for load in [Load::of(self.updates, count / 4), Load::of(&[Write], count - count / 4)] {
+            builder.load(load.at(&[Target::Leader]).by_clients(clients).over(length / 2));
+        }
+    }
+
     /// Makes an update during the `outage`, and cuts the power before the outage ends.
     fn lose_unsynced_updates(&mut self, builder: &mut ScenarioBuilder<'_>, outage: &'static Outage) {
-        let node = [self.node_for(builder, &POWER_LOSS)];
-        let update = builder.update_time();
+        let node = [self.focus_for(builder, &POWER_LOSS)];
+        let update = builder.current_update_time();
         builder.begin_for(outage, &node, update * 4);
         self.update(builder, &self.quorum.clone(), 1, Span::ZERO);
         builder.wait(update * 3);
@@ -343,20 +376,21 @@ impl Walk {
     /// Begins an outage of `nodes`. Unless it overlaps with the next move, the quorum gets updates while it lasts.
     fn take_out(&mut self, builder: &mut ScenarioBuilder<'_>, outage: &'static Outage, nodes: &[Target]) {
         let has_clients = builder.system.declaration.has_clients;
+        // The long outage gets likelier with each round, and is certain in the last one.
         let is_long = self.awaits_long_outage && outage != &RESET && builder.draw.one_in(self.rounds_left);
         let outlasts_failover = match outage.process {
             Process::Ends => self.odds.ending_outlasts_failover,
             Process::GoesOn | Process::MayEnd => self.odds.outage_outlasts_failover,
         };
         let length = if is_long {
-            builder.long_length()
+            builder.any_long_outage_length()
         } else if outage.process == Process::MayEnd && has_clients {
             // The fault has no effect unless some updates happen meanwhile.
-            builder.update_time() * 4
+            builder.current_update_time() * 4
         } else if builder.draw.happens(outlasts_failover) {
-            builder.failover()
+            builder.any_failover_time()
         } else {
-            builder.moment()
+            builder.any_brief_time()
         };
         self.awaits_long_outage &= !is_long;
         builder.begin_for(outage, nodes, length);
@@ -364,7 +398,8 @@ impl Walk {
             && outage.process != Process::MayEnd
             && builder.draw.happens(self.odds.outages_overlap);
         if is_long || !overlaps {
-            let count = if length < builder.update_time() * 3 { 0 } else { builder.draw.between(1, 3) };
+            let count =
+                if length < builder.current_update_time() * 3 { 0 } else { builder.draw.between(1, 3) };
             self.update(builder, &self.quorum.clone(), count, length / 2);
             builder.wait(length / 2);
             if builder.time_to_elect() <= length {
@@ -380,7 +415,7 @@ impl Walk {
         if let Some(period) = self.minority.take() {
             builder.end(period);
         }
-        // TCP would wait for about as long as the link was cut.
+        // Reset the connections of the returning nodes. Otherwise TCP would wait for about as long as the link was cut.
         if builder.survey.start.lacks_datagrams
             && absence == &PARTITION
             && builder.draw.happens(self.odds.resets_on_return)
@@ -393,15 +428,18 @@ impl Walk {
             self.minority = Some(builder.begin(absence, &nodes[..1]));
             return;
         }
-        let stays = builder.draw.happens(self.odds.focus_stays_in_quorum).then_some(self.focus);
-        nodes.sort_shared_by_key(|node| (was_out.contains(node), Some(*node) == stays));
-        nodes.truncate(if builder.draw.happens(self.odds.all_together) { 0 } else { (nodes.len() - 1) / 2 });
+        // The minority is taken from the front, so the nodes that should be in the quorum go to the back.
+        let staying_focus = builder.draw.happens(self.odds.focus_stays_in_quorum).then_some(self.focus);
+        nodes.sort_shared_by_key(|node| (was_out.contains(node), Some(*node) == staying_focus));
+        let minority_size =
+            if builder.draw.happens(self.odds.all_together) { 0 } else { (nodes.len() - 1) / 2 };
+        nodes.truncate(minority_size);
         self.quorum = builder.nodes_but(&nodes);
         self.minority = Some(builder.begin(absence, &nodes));
         // A node that has left takes updates which reach no quorum.
         if !nodes.is_empty() && builder.draw.happens(self.odds.updates_outside_quorum) {
-            let is_one = builder.is_leaderless() || builder.survey.calibration.starts_slowly();
-            let count = if is_one { 1 } else { builder.draw.any_of(&odds::UPDATES_OUTSIDE_QUORUM) };
+            let sends_only_one = builder.is_leaderless() || builder.survey.calibration.starts_slowly();
+            let count = if sends_only_one { 1 } else { builder.draw.any_of(&odds::UPDATES_OUTSIDE_QUORUM) };
             builder.load(Load::of(&[Write], count.into()).at(&nodes[..1]).by_clients(count));
         }
         // The next round often targets a node that is catching up.
@@ -410,11 +448,12 @@ impl Walk {
 
     /// Draws the nodes of an outage. That is usually one node, and otherwise two, a whole service, or all. If a
     /// minority is already out, the larger choices are three times rarer.
-    fn nodes_for(&mut self, builder: &mut ScenarioBuilder<'_>, outage: &Outage) -> Vec<Target> {
-        let node = self.node_for(builder, outage);
+    fn choose_victims(&mut self, builder: &mut ScenarioBuilder<'_>, outage: &Outage) -> Vec<Target> {
+        let node = self.focus_for(builder, outage);
         let possible = builder.nodes_for(outage);
         let can_follow_leader = outage.process == Process::Ends || outage == &PAUSE || outage == &HUNG_SYNC;
-        let mut nodes = match builder.draw.below(if self.absence.is_some() { 24 } else { 8 }) {
+        let outcomes = if self.absence.is_some() { 24 } else { 8 };
+        let mut nodes = match builder.draw.below(outcomes) {
             0 if can_follow_leader && builder.survey.start.has_leader => return vec![Target::Leader],
             1 | 2 => vec![node, builder.draw.any_of(&possible)],
             3 => builder.service_of(node),
@@ -427,7 +466,7 @@ impl Walk {
 
     /// Returns the focus, after redrawing it if it is exempt from the outage. The node that runs the tests is not under
     /// test itself, so it is seldom chosen.
-    fn node_for(&mut self, builder: &mut ScenarioBuilder<'_>, outage: &Outage) -> Target {
+    fn focus_for(&mut self, builder: &mut ScenarioBuilder<'_>, outage: &Outage) -> Target {
         let possible = builder.nodes_for(outage);
         if !possible.contains(&self.focus) || builder.has_test_commands_at(self.focus) {
             self.focus = builder.draw.any_of(&possible);
@@ -436,8 +475,8 @@ impl Walk {
     }
 
     fn read(builder: &mut ScenarioBuilder<'_>, nodes: &[Target], count: u64) {
-        builder.load(Load::reads(count).at(nodes).over(builder.update_time() / 2));
-        builder.wait(builder.update_time() * 2);
+        builder.load(Load::reads(count).at(nodes).over(builder.current_update_time() / 2));
+        builder.wait(builder.current_update_time() * 2);
     }
 
     /// Lets `length` pass, during which `count` updates begin.

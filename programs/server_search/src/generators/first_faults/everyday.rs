@@ -28,7 +28,7 @@ const STOPS_PER_RUN: usize = 6;
 const CALLS_PER_RUN: usize = 3;
 
 /// How often a call fails in a row. This exceeds the usual size of a pool and the usual number of retries.
-const STREAK: usize = 20;
+const STREAK_LENGTH: usize = 20;
 
 /// How often a driver starts during one streak, because it may give up at its first error.
 const STARTS_PER_STREAK: usize = 12;
@@ -41,38 +41,42 @@ const STREAK_TIME_MAX: Span = Span::seconds(60);
 pub(super) fn hangs(start: &ScenarioBuilder<'_>, ready: &ReadySuite, pass: u64) -> Vec<Starts> {
     let hang = |point: &ExchangePoint| {
         let fault = first_possible(start, point, [Hang, DelayReply], pass)?;
-        let time = if fault == Hang { start.long_time() } else { BEYOND_LEASES };
+        let time = if fault == Hang { start.long_outage_min() } else { BEYOND_LEASES };
         Some((point.driver, AimedFault::Exchange(point.clone(), fault, time + interval_of(ready, point))))
     };
     let polls =
         Vec::from_iter(dependencies_in_turn(ready.polls.iter().collect()).into_iter().filter_map(hang));
     let mut calls = different_calls(start, ready);
-    // A request that hangs holds up one thread, but a worker may have no other.
+    // The calls of workers come first. A request that hangs holds up one thread, but a worker may have no other.
     calls.sort_shared_by_key(|point| !point.is_background_work);
     let calls = Vec::from_iter(dependencies_in_turn(calls).into_iter().filter_map(hang));
     let count = calls.len().div_ceil(HANGS_PER_RUN).max(polls.len().div_ceil(CALLS_PER_RUN));
-    let run = |number| {
+    let mut runs = Vec::new();
+    for number in 0..count {
         let calls = calls.iter().skip(number * HANGS_PER_RUN).take(HANGS_PER_RUN).cloned();
         let mut starts = share_starts(ready, calls, most_suite_starts);
         let polls = polls.iter().skip(number * CALLS_PER_RUN).take(CALLS_PER_RUN).cloned();
         add_together(ready, &mut starts, polls);
-        with_work_afterwards(ready, starts)
-    };
-    (0..count).map(run).collect()
+        runs.push(with_work_afterwards(ready, starts));
+    }
+    runs
 }
 
 /// The runs in which SIGTERM arrives together with a reply, or while a service holds accepted work only in memory.
 pub(super) fn stops(start: &ScenarioBuilder<'_>, ready: &ReadySuite, _pass: u64) -> Vec<Starts> {
     let mut calls = different_calls(start, ready);
     calls.retain(|point| start.can_interrupt(point, StopCaller));
-    // A web server usually finishes its requests by itself, whereas a worker needs code of its own for that.
+    // The calls of workers come first. A web server usually finishes its requests by itself, whereas a worker needs code
+    // of its own for that.
     calls.sort_shared_by_key(|point| (!point.is_background_work, !point.precedes_write));
     let at_calls = calls
         .into_iter()
         .map(|point| (point.driver, AimedFault::Exchange(point.clone(), StopCaller, Span::ZERO)));
     let stoppable = if start.allows(&STOP) { start.nodes_for(&STOP) } else { Vec::new() };
-    let in_memory =
-        ready.moments.iter().filter(|it| it.file_operation.is_none() && stoppable.contains(&it.nodes[0]));
+    let in_memory = ready
+        .moments
+        .iter()
+        .filter(|moment| moment.file_operation.is_none() && stoppable.contains(&moment.nodes[0]));
     let in_memory = in_memory.map(|moment| (moment.driver, AimedFault::Stop(moment.clone())));
     // One stop with work in memory comes first. The others come last, so that they don't crowd out the calls.
     let all = Vec::from_iter(in_memory.clone().take(1).chain(at_calls).chain(in_memory.skip(1)));
@@ -87,42 +91,55 @@ pub(super) fn stops(start: &ScenarioBuilder<'_>, ready: &ReadySuite, _pass: u64)
 /// A failed call hides the later calls of its test, so each dependency gets its own runs. Read-only requests get
 /// separate runs too, because a test usually has to write something first.
 pub(super) fn streaks(start: &ScenarioBuilder<'_>, ready: &ReadySuite, pass: u64) -> Vec<Starts> {
-    let streak = |point: &ExchangePoint| {
-        let point = ExchangePoint { nth: 1, ..point.clone() };
-        let fault = first_possible(start, &point, [LoseRequest, LoseReply], pass)?;
-        let time = (interval_of(ready, &point) * STREAK as u64).min(STREAK_TIME_MAX / CALLS_PER_RUN as u64);
-        Some((point.driver, AimedFault::Streak(point, fault, STREAK, time)))
-    };
+    let streak = |point: &ExchangePoint| streak_at(start, ready, point, pass);
     let mut calls = different_calls(start, ready);
     calls.retain(|point| point.min_reply_bytes.is_none() && streak(point).is_some());
-    let only_reads = |point: &ExchangePoint| {
-        point.urgency == Urgency::Other && !point.follows_write && !point.precedes_write
-    };
     let mut groups = grouped(calls, |one, other| {
         has_same_ends(one, other) && one.driver == other.driver && only_reads(one) == only_reads(other)
     });
     groups.sort_shared_by_key(|group| only_reads(group[0]));
-    let starts_for_group = |group: &Vec<&ExchangePoint>| {
+    let mut runs = Vec::new();
+    for group in groups {
         let mut starts = Starts::new();
         add_together(ready, &mut starts, group.iter().take(CALLS_PER_RUN).filter_map(|point| streak(point)));
+        // The first start arms the streaks, and the others only make the calls again.
         let driver = group[0].driver;
-        let count = match &ready.drivers[driver] {
-            (command, _) if command.kind == TestKind::SingletonDriver => 1,
-            (_, pace) => affordable_starts(pace).min(STARTS_PER_STREAK),
-        };
-        starts.resize(count, (driver, Vec::new()));
-        starts
-    };
-    let mut runs = Vec::from_iter(groups.iter().map(starts_for_group));
+        starts.resize(starts_per_streak(ready, driver), (driver, Vec::new()));
+        runs.push(starts);
+    }
     let polls =
         Vec::from_iter(dependencies_in_turn(ready.polls.iter().collect()).into_iter().filter_map(streak));
     for (number, polls) in polls.chunks(CALLS_PER_RUN).enumerate() {
         let mut starts = Starts::new();
         add_together(ready, &mut starts, polls.iter().cloned());
-        // The two kinds of runs alternate.
+        // Runs for calls and runs for polls alternate.
         runs.insert((2 * number + 1).min(runs.len()), with_work_afterwards(ready, starts));
     }
     runs
+}
+
+/// The streak of failures that begins with the first call like `point`, and its driver's index.
+fn streak_at(
+    start: &ScenarioBuilder<'_>,
+    ready: &ReadySuite,
+    point: &ExchangePoint,
+    pass: u64,
+) -> Option<(usize, AimedFault)> {
+    let point = ExchangePoint { nth: 1, ..point.clone() };
+    let fault = first_possible(start, &point, [LoseRequest, LoseReply], pass)?;
+    let time =
+        (interval_of(ready, &point) * STREAK_LENGTH as u64).min(STREAK_TIME_MAX / CALLS_PER_RUN as u64);
+    Some((point.driver, AimedFault::Streak(point, fault, STREAK_LENGTH, time)))
+}
+
+fn starts_per_streak(ready: &ReadySuite, driver: usize) -> usize {
+    let (command, pace) = &ready.drivers[driver];
+    if command.kind == TestKind::SingletonDriver { 1 } else { affordable_starts(pace).min(STARTS_PER_STREAK) }
+}
+
+/// Whether the call serves a request that writes nothing.
+fn only_reads(point: &ExchangePoint) -> bool {
+    point.urgency == Urgency::Other && !point.follows_write && !point.precedes_write
 }
 
 /// Returns the first of two faults that can interrupt a call. Every second pass prefers the other fault.
@@ -178,7 +195,8 @@ fn grouped(
 fn add_together(ready: &ReadySuite, starts: &mut Starts, faults: impl Iterator<Item = (usize, AimedFault)>) {
     let (drivers, faults): (Vec<usize>, Vec<AimedFault>) = faults.unzip();
     let Some(&driver) = drivers.first() else { return };
-    let is_singleton = ready.drivers[driver].0.kind == TestKind::SingletonDriver;
+    let (command, _) = &ready.drivers[driver];
+    let is_singleton = command.kind == TestKind::SingletonDriver;
     match starts.iter_mut().find(|(other, _)| is_singleton && *other == driver) {
         Some((_, own)) => own.extend(faults),
         None => starts.push((driver, faults)),
@@ -188,9 +206,10 @@ fn add_together(ready: &ReadySuite, starts: &mut Starts, faults: impl Iterator<I
 /// Adds one more start of each repeatable driver, because only later work reveals a poller that has stopped. A suite
 /// runs again by itself.
 fn with_work_afterwards(ready: &ReadySuite, mut starts: Starts) -> Starts {
-    let is_repeatable = |driver: &usize| {
-        !matches!(ready.drivers[*driver].0.kind, TestKind::Suite | TestKind::SingletonDriver)
-    };
-    starts.extend((0..ready.drivers.len()).filter(is_repeatable).map(|driver| (driver, Vec::new())));
+    for (driver, (command, _)) in ready.drivers.iter().enumerate() {
+        if !matches!(command.kind, TestKind::Suite | TestKind::SingletonDriver) {
+            starts.push((driver, Vec::new()));
+        }
+    }
     starts
 }

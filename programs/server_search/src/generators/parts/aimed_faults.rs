@@ -6,7 +6,6 @@ use super::survey_results::{ExchangePoint, Moment, Pace, ReadySuite};
 use seaworthy_engine::base::fault::FaultKind;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::model::{Action, ExchangeFault, FileFault};
-use seaworthy_engine::scenarios::scalar::Target;
 use seaworthy_search::generators::language::draw::whole_micros;
 use seaworthy_shared_types::TestKind;
 
@@ -29,6 +28,16 @@ pub(crate) enum AimedFault {
     PowerLossAfterwards,
 }
 
+/// How long the work that a driver causes goes on. A worker may be busy long after the driver has exited.
+fn length_of_work(ready: &ReadySuite, driver: usize) -> Span {
+    let (_, pace) = &ready.drivers[driver];
+    let exchange_delays =
+        ready.exchanges.iter().filter(|point| point.driver == driver).map(|point| point.delay);
+    let moment_delays =
+        ready.moments.iter().filter(|moment| moment.driver == driver).map(|moment| moment.delay);
+    whole_micros(exchange_delays.chain(moment_delays).chain(pace.length).max().unwrap_or_default())
+}
+
 /// Gives each fault its own start of the driver with the given index. A singleton runs only once and a suite is costly,
 /// so their faults may have to share starts.
 pub(crate) fn share_starts(
@@ -44,11 +53,12 @@ pub(crate) fn share_starts(
             TestKind::Suite => most_suite_starts(pace, &fault),
             _ => usize::MAX,
         };
-        let own = Vec::from_iter(starts.iter_mut().filter(|(it, _)| *it == driver));
-        let is_full = most <= own.len();
-        match own.into_iter().min_by_key(|(_, faults)| faults.len()).filter(|_| is_full) {
-            Some((_, faults)) => faults.push(fault),
-            None => starts.push((driver, vec![fault])),
+        let starts_of_driver = Vec::from_iter(starts.iter_mut().filter(|(other, _)| *other == driver));
+        let must_share = most <= starts_of_driver.len();
+        let emptiest = starts_of_driver.into_iter().min_by_key(|(_, faults)| faults.len());
+        match emptiest {
+            Some((_, faults)) if must_share => faults.push(fault),
+            _ => starts.push((driver, vec![fault])),
         }
     }
     starts
@@ -56,18 +66,18 @@ pub(crate) fn share_starts(
 
 impl ScenarioBuilder<'_> {
     pub(crate) fn can_interrupt(&self, point: &ExchangePoint, fault: ExchangeFault) -> bool {
-        let allows = |node: &Target, kind| self.system.supports(kind) && !self.is_exempt(*node, kind);
         let caller = point.callers[0];
         let callee = point.callees[0];
-        let has_moment = match fault {
+        let can_be_aimed = match fault {
             // A poll that finds work can be recognized only by its reply, which is too late for losing the request.
             ExchangeFault::LoseRequest => point.min_reply_bytes.is_none(),
             _ => point.has_reply,
         };
-        has_moment
-            && !(fault.ends_caller() && self.has_test_commands_at(caller))
-            && [caller, callee].iter().all(|node| allows(node, FaultKind::InterruptExchange))
-            && fault.victims(caller, callee).iter().all(|node| allows(node, fault.kind()))
+        let ends_tests = fault.ends_caller() && self.has_test_commands_at(caller);
+        can_be_aimed
+            && !ends_tests
+            && [caller, callee].iter().all(|node| self.allows_at(*node, FaultKind::InterruptExchange))
+            && fault.victims(caller, callee).iter().all(|node| self.allows_at(*node, fault.kind()))
     }
 
     /// Schedules the `starts`, each of which has a driver's index and its faults. The services get the time `rest` to
@@ -78,18 +88,12 @@ impl ScenarioBuilder<'_> {
         let mut end = self.schedule.now;
         let mut warm_drivers = Vec::new();
         for (driver, faults) in starts {
-            let (command, pace) = &ready.drivers[driver];
-            // A worker may go on long after the driver has exited.
-            let exchange_delays = ready.exchanges.iter().filter(|it| it.driver == driver).map(|it| it.delay);
-            let moment_delays = ready.moments.iter().filter(|it| it.driver == driver).map(|it| it.delay);
-            let length = whole_micros(
-                exchange_delays.chain(moment_delays).chain(pace.length).max().unwrap_or_default(),
-            );
+            let (command, _) = &ready.drivers[driver];
+            let length = length_of_work(&ready, driver);
             // The survey measured the driver's second run, so the driver first runs once to open connections and fill
             // caches.
-            if !matches!(command.kind, TestKind::Suite | TestKind::SingletonDriver)
-                && !warm_drivers.contains(&driver)
-            {
+            let is_repeatable = !matches!(command.kind, TestKind::Suite | TestKind::SingletonDriver);
+            if is_repeatable && !warm_drivers.contains(&driver) {
                 warm_drivers.push(driver);
                 self.schedule.now = end;
                 self.act(command.start(end, None).action);
@@ -109,13 +113,14 @@ impl ScenarioBuilder<'_> {
 
     /// Adds a fault for a driver that starts now, and whose work takes the time `length`. Returns how long the fault lasts.
     pub(crate) fn aim(&mut self, fault: AimedFault, length: Span) -> Span {
-        let outage = self.election_timeouts(1) / 4;
+        // How long a fault lasts, unless it has its own duration.
+        let downtime = self.election_timeouts(1) / 4;
         match fault {
             AimedFault::Exchange(point, fault, delay) => {
                 let ExchangePoint { callers, callees, request, previous, text, min_reply_bytes, nth, .. } =
                     point;
                 let is_awaited = matches!(fault, ExchangeFault::DelayReply | ExchangeFault::Hang);
-                let duration = if is_awaited { delay } else { outage };
+                let duration = if is_awaited { delay } else { downtime };
                 self.act(Action::InterruptExchange {
                     callers,
                     callees,
@@ -130,7 +135,8 @@ impl ScenarioBuilder<'_> {
                 return duration;
             }
             AimedFault::Streak(point, fault, count, time) => {
-                // An exchange uses up one of the actions that wait for it, and leaves the others to the next exchanges.
+                // Arm the same fault `count` times. An exchange uses up one of the actions that wait for it,
+                // and leaves the others to the next exchanges.
                 for _ in 0..count {
                     self.aim(AimedFault::Exchange(point.clone(), fault, Span::ZERO), length);
                 }
@@ -148,23 +154,25 @@ impl ScenarioBuilder<'_> {
                 }
                 // The node is restarted twice, because a driver that has to wait for the previous one reaches the
                 // operation later.
-                for wait in [whole_micros(delay) + outage, length + outage * 4] {
-                    self.starting_at(self.schedule.now + wait, |run| run.act(Action::Restart(nodes.clone())));
+                for wait in [whole_micros(delay) + downtime, length + downtime * 4] {
+                    self.starting_at(self.schedule.now + wait, |builder| {
+                        builder.act(Action::Restart(nodes.clone()))
+                    });
                 }
             }
             AimedFault::End(Moment { nodes, delay, .. }, fault) => {
                 self.wait(whole_micros(delay));
-                self.begin_for(if fault == FileFault::Kill { &KILL } else { &POWER_LOSS }, &nodes, outage);
+                self.begin_for(if fault == FileFault::Kill { &KILL } else { &POWER_LOSS }, &nodes, downtime);
             }
             AimedFault::Stop(Moment { nodes, delay, .. }) => {
                 self.wait(whole_micros(delay));
-                self.begin_for(&STOP, &nodes, outage);
+                self.begin_for(&STOP, &nodes, downtime);
             }
             AimedFault::PowerLossAfterwards => {
                 self.wait(length + BEFORE_POWER_LOSS);
-                self.begin_for(&POWER_LOSS, &self.nodes_for(&POWER_LOSS), outage);
+                self.begin_for(&POWER_LOSS, &self.nodes_for(&POWER_LOSS), downtime);
             }
         }
-        outage
+        downtime
     }
 }

@@ -11,6 +11,10 @@ use seaworthy_engine::scenarios::scalar::{Ppm, Target};
 
 /// The size of values in a growing state, in bytes, with the weight of each choice.
 const GROWING_VALUE_WEIGHTS: [(u64, u32); 2] = [(0, 1), (30_000, 3)];
+/// The share of operations that use a fresh key in a growing state.
+const GROWING_FRESH_KEYS_PPM: u32 = 900_000;
+/// The reads for returning nodes begin this long before their return.
+const LEAD_OF_READS: Span = Span::millis(3);
 /// How many clients the start of a run has already used. Each further client is a new process, which is expensive.
 pub(crate) const STARTED_CLIENTS: u32 = 3;
 
@@ -78,14 +82,15 @@ impl ScenarioBuilder<'_> {
     /// Schedules a load, and advances the current time by its length.
     pub(crate) fn load(&mut self, Load { requests, count, mut nodes, clients, length }: Load) {
         let roles = self.system.declaration.roles;
-        let is_asked =
-            |node: &Target| number_of(*node).is_none_or(|it| roles.has_clients_at(NodeId::new(it)));
-        nodes.retain(is_asked);
+        let serves_clients =
+            |node: &Target| number_of(*node).is_none_or(|number| roles.has_clients_at(NodeId::new(number)));
+        nodes.retain(serves_clients);
         if nodes.is_empty() {
-            nodes = self.all_nodes().into_iter().filter(is_asked).collect();
+            nodes = self.all_nodes().into_iter().filter(serves_clients).collect();
         }
         let start = self.schedule.now;
-        for number in (0..count).filter(|_| !nodes.is_empty()) {
+        let count = if nodes.is_empty() { 0 } else { count };
+        for number in 0..count {
             self.schedule.now = start;
             let delay = Span(self.draw.between(0, length.0));
             self.wait(delay);
@@ -112,22 +117,31 @@ impl ScenarioBuilder<'_> {
         let nodes = self.scenario.cluster.nodes as u32;
         let number = number_of(node);
         let turn = *self.requests.entry(number).and_modify(|count| *count += 1).or_default();
-        let first = if self.node_with_own_clients == Some(node) { STARTED_CLIENTS } else { 0 };
-        let Some(number) = number else { return first + turn % clients.unwrap_or(STARTED_CLIENTS) };
+        let Some(number) = number else {
+            // A target such as "the leader" uses the clients of the start, or those after them if it needs its own.
+            let first = if self.node_with_own_clients == Some(node) { STARTED_CLIENTS } else { 0 };
+            return first + turn % clients.unwrap_or(STARTED_CLIENTS);
+        };
         // A long run has busy clients too, so the clients of its shared start are enough.
         let is_long = self.schedule.end.is_some() && self.scenario.shared_start.is_some();
-        let in_all = if is_long || self.survey.calibration.starts_slowly() {
+        let total_clients = if is_long || self.survey.calibration.starts_slowly() {
             STARTED_CLIENTS
         } else {
             3 * nodes.clamp(2, 3)
         };
-        let clients_per_node = clients.unwrap_or(in_all.div_ceil(nodes));
-        number as u32 - 1 + turn % clients_per_node * nodes
+        let clients_per_node = clients.unwrap_or(total_clients.div_ceil(nodes));
+        // The clients are dealt out like cards: of three nodes, the first has the clients 0, 3 and 6.
+        (number as u32 - 1) + (turn % clients_per_node) * nodes
     }
 
     /// Sends reads just before the nodes return, because a returning node may still answer from its outdated state.
     pub(crate) fn read_on_return(&mut self, nodes: &[Target]) {
-        self.starting_at(self.schedule.now - Span::millis(3), |run| run.load(Load::reads(2).at(nodes)));
+        self.starting_at(self.schedule.now - LEAD_OF_READS, |builder| builder.load(Load::reads(2).at(nodes)));
+    }
+
+    /// Like [`Self::read_on_return`], but sends `count` reads to any nodes.
+    pub(crate) fn read_anywhere_on_return(&mut self, count: u64) {
+        self.starting_at(self.schedule.now - LEAD_OF_READS, |builder| builder.load(Load::reads(count)));
     }
 
     /// Makes all operations use one key, so that each read shows whether its node is behind.
@@ -138,10 +152,17 @@ impl ScenarioBuilder<'_> {
         }
     }
 
+    /// Leaves values at their natural length, without padding.
+    pub(crate) fn use_short_values(&mut self) {
+        self.use_values_of(0);
+    }
+
     /// Makes values `bytes` long, or as long as the server allows.
     pub(crate) fn use_values_of(&mut self, bytes: u64) {
         let system = &self.system.declaration;
-        if let Some(server) = system.server.as_ref().filter(|_| !system.workloads().is_empty()) {
+        if let Some(server) = &system.server
+            && !system.workloads().is_empty()
+        {
             self.scenario.operations.value_size = bytes.min(server.max_value_size);
         }
     }
@@ -153,14 +174,14 @@ impl ScenarioBuilder<'_> {
         kinds.retain(|kind| matches!(kind, Kind::Register | Kind::Log));
         if !kinds.is_empty() {
             self.scenario.operations.workloads = vec![self.draw.any_of(&kinds)];
-            self.scenario.operations.fresh_keys = Ppm::new(900_000);
+            self.scenario.operations.fresh_keys = Ppm::new(GROWING_FRESH_KEYS_PPM);
             let bytes = self.draw.of(&GROWING_VALUE_WEIGHTS);
             self.use_values_of(bytes);
         }
     }
 
     /// Reduces a number of operations if they are costly, because they would otherwise take most of a run's time.
-    pub(crate) fn affordable(&self, operations: u64) -> u64 {
+    pub(crate) fn fewer_if_costly(&self, operations: u64) -> u64 {
         let are_costly = self.system.declaration.server.as_ref().is_some_and(|it| it.has_costly_operations);
         if are_costly { operations / 4 } else { operations }
     }

@@ -25,7 +25,7 @@ use survey_results::Survey;
 
 /// The faults begin after this many election timeouts. If a survey finds that the cluster is not ready by then, they
 /// are all postponed.
-pub(crate) const START: u64 = 2;
+pub(crate) const START_TIMEOUTS: u64 = 2;
 
 /// Builds a scenario for a server. It has the same state as a [`Script`], but none of the methods that steer a Raft.
 pub(crate) struct ScenarioBuilder<'a> {
@@ -79,13 +79,13 @@ impl<'a> ScenarioBuilder<'a> {
 
     /// Lets `write` continue the scenario of `script`, and hands the result back to the script.
     pub(crate) fn continuing<T>(script: &mut Script<'a>, write: impl FnOnce(&mut Self) -> T) -> T {
-        let mut run = Self::new(script.seed, script.system);
-        run.exchange_state(script);
-        let result = write(&mut run);
-        run.write_outages();
-        run.exchange_state(script);
-        script.delay = run.survey.start.delay;
-        script.window = run.window;
+        let mut builder = Self::new(script.seed, script.system);
+        builder.exchange_state(script);
+        let result = write(&mut builder);
+        builder.write_outages();
+        builder.exchange_state(script);
+        script.delay = builder.survey.start.delay;
+        script.window = builder.window;
         result
     }
 
@@ -107,11 +107,11 @@ impl<'a> ScenarioBuilder<'a> {
     }
 
     /// Repeats a window from the first fault until the faults end, with time for an election and some operations in between.
-    pub(crate) fn repeat(&mut self, mut window: impl FnMut(&mut Self)) {
+    pub(crate) fn repeat_until_end(&mut self, mut window: impl FnMut(&mut Self)) {
         let timeout = self.election_timeouts(1);
         // After a shared start the faults begin sooner, because its clients have already been busy for a long time.
         let latest = if self.scenario.shared_start.is_some() { timeout / 8 } else { timeout };
-        self.schedule.now = timeout * START + self.any_span(Span::ZERO, latest);
+        self.schedule.now = timeout * START_TIMEOUTS + self.any_span(Span::ZERO, latest);
         while self.schedule.now + timeout < self.scenario.duration {
             let nodes = self.shuffled(self.all_nodes());
             self.leader = nodes[0];

@@ -60,11 +60,12 @@ impl ScenarioBuilder<'_> {
     pub(crate) fn tolerates_node_loss(&self) -> bool {
         let system = &self.system.declaration;
         let nodes = self.scenario.cluster.nodes as usize;
-        !system.converges
-            && !system.lacks_guarantee
-            && system.roles.0.is_empty()
-            && 1 < system.design.quorums.size(Quorum::Commit, nodes)
-            && system.design.quorums.size(Quorum::Both, nodes) < nodes
+        let quorums = &system.design.quorums;
+        let is_one_consistent_group =
+            !system.converges && !system.lacks_guarantee && system.roles.0.is_empty();
+        is_one_consistent_group
+            && 1 < quorums.size(Quorum::Commit, nodes)
+            && quorums.size(Quorum::Both, nodes) < nodes
     }
 
     /// Whether a correct server can hide the loss of one disk. A convergent node acknowledges an update alone, so it

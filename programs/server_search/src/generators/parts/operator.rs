@@ -6,7 +6,7 @@ use seaworthy_engine::base::cluster::quorums::MAX_NODES;
 use seaworthy_engine::base::fault::FaultKind;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::model::{Action, FileFault};
-use seaworthy_engine::scenarios::scalar::{Target, targets};
+use seaworthy_engine::scenarios::scalar::Target;
 
 // The relative frequencies of the changes of membership.
 const GROW_WEIGHT: u32 = 3;
@@ -41,11 +41,16 @@ impl ScenarioBuilder<'_> {
     /// in turn. Any other command, such as a failover, goes to only one of them.
     pub(crate) fn give_command(&mut self, position: usize, nodes: &[Target]) {
         let command = &self.system.declaration.operator_commands()[position];
-        let is_maintenance = self.counted(FileFault::Crash, IoTrigger::Command(position)) != Some(0);
+        let is_maintenance =
+            self.counted_operations(FileFault::Crash, IoTrigger::Command(position)) != Some(0);
         let mut nodes = self.shuffled(nodes.to_vec());
-        nodes.truncate(if is_maintenance { usize::MAX } else { 1 });
+        if !is_maintenance {
+            nodes.truncate(1);
+        }
         for (number, node) in nodes.into_iter().enumerate() {
-            self.wait(if number == 0 { Span::ZERO } else { self.election_timeouts(1) / 4 });
+            if 0 < number {
+                self.wait(self.election_timeouts(1) / 4);
+            }
             self.act(Action::Operate { command: command.clone(), node });
         }
     }
@@ -96,23 +101,23 @@ impl ScenarioBuilder<'_> {
     pub(crate) fn change_members(&mut self) {
         let system = &self.system.declaration;
         let founders = self.scenario.cluster.nodes;
-        let most = system.design.cluster_sizes.iter().max().map_or(MAX_NODES, |size| size + 1);
-        let most = most.min(founders + SPARES_MAX).min(MAX_NODES);
+        let beyond_declared = system.design.cluster_sizes.iter().max().map_or(MAX_NODES, |size| size + 1);
+        let size_max = beyond_declared.min(founders + SPARES_MAX).min(MAX_NODES);
         let mut members = Vec::from_iter(1..=founders);
         let mut node = self.draw.between(1, founders);
         self.wait_between(Span::ZERO, self.election_timeouts(2));
         for _ in 0..self.draw.between(1, 4) {
             let size = members.len() as u64;
             // If one of two members is removed, the other may forget that in a crash, and then lacks a quorum.
-            let can_shrink = u32::from(system.capabilities.min_voters.max(2) < size);
+            let can_shrink = system.capabilities.min_voters.max(2) < size;
             // A server that survives a lost disk restarts on the blank one, and changes no member.
-            let can_lose =
-                u32::from(2 < size && system.supports(FaultKind::Wipe) && !system.survives_lost_disk());
+            let can_lose_disk = 2 < size && system.supports(FaultKind::Wipe) && !system.survives_lost_disk();
+            let weight_if = |is_possible, weight| if is_possible { weight } else { 0 };
             let changes = [
-                (Change::Grow, GROW_WEIGHT * u32::from(size < most)),
-                (Change::Shrink, SHRINK_WEIGHT * can_shrink),
-                (Change::Rejoin, REJOIN_WEIGHT * can_shrink),
-                (Change::LostDisk, LOST_DISK_WEIGHT * can_lose),
+                (Change::Grow, weight_if(size < size_max, GROW_WEIGHT)),
+                (Change::Shrink, weight_if(can_shrink, SHRINK_WEIGHT)),
+                (Change::Rejoin, weight_if(can_shrink, REJOIN_WEIGHT)),
+                (Change::LostDisk, weight_if(can_lose_disk, LOST_DISK_WEIGHT)),
             ];
             if changes.iter().all(|(_, weight)| *weight == 0) {
                 return;
@@ -126,15 +131,15 @@ impl ScenarioBuilder<'_> {
                     self.scenario.cluster.spares =
                         self.scenario.cluster.spares.max(node.saturating_sub(founders));
                     members.push(node);
-                    self.act(change(&[node], &[]));
+                    self.act(addition_of(node));
                 }
                 Change::Shrink => {
                     members.retain(|other| *other != node);
-                    self.act(change(&[], &[node]));
+                    self.act(removal_of(node));
                 }
                 Change::Rejoin => {
-                    self.act(change(&[], &[node]));
-                    self.act(change(&[node], &[]));
+                    self.act(removal_of(node));
+                    self.act(addition_of(node));
                 }
                 Change::LostDisk => self.act(Action::Wipe(Target::Node(node))),
             }
@@ -143,7 +148,20 @@ impl ScenarioBuilder<'_> {
     }
 }
 
-fn change(add: &[u64], remove: &[u64]) -> Action {
-    let [add, remove] = [add, remove].map(targets);
-    Action::ChangeMembership { add, learn: Vec::new(), remove, node: None }
+fn addition_of(node: u64) -> Action {
+    Action::ChangeMembership {
+        add: vec![Target::Node(node)],
+        learn: Vec::new(),
+        remove: Vec::new(),
+        node: None,
+    }
+}
+
+fn removal_of(node: u64) -> Action {
+    Action::ChangeMembership {
+        add: Vec::new(),
+        learn: Vec::new(),
+        remove: vec![Target::Node(node)],
+        node: None,
+    }
 }

@@ -6,7 +6,7 @@
 //! it.
 
 use super::ScenarioBuilder;
-use super::outages::{Outage, Process, number_of};
+use super::outages::{ENDINGS, Outage, Process, number_of};
 use seaworthy_engine::base::collections::shared_sort::SharedSort;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::model::{Action, TimelineEvent};
@@ -48,9 +48,16 @@ impl ScenarioBuilder<'_> {
         self.end(period);
     }
 
+    /// Begins an outage and ends it at once. An outage that ends the process thus restarts the nodes.
+    pub(crate) fn instant_outage(&mut self, outage: &'static Outage, nodes: &[Target]) {
+        self.during(outage, nodes, |_| {});
+    }
+
     /// Begins an outage that ends after `length`, without advancing the current time.
     pub(crate) fn begin_for(&mut self, outage: &'static Outage, nodes: &[Target], length: Span) {
-        self.starting_at(self.schedule.now, |run| run.during(outage, nodes, |run| run.wait(length)));
+        self.starting_at(self.schedule.now, |builder| {
+            builder.during(outage, nodes, |builder| builder.wait(length))
+        });
     }
 
     /// Begins an outage, if the system allows it. Without an [end](Self::end), it lasts until all faults end.
@@ -67,9 +74,16 @@ impl ScenarioBuilder<'_> {
 
     /// The nodes that have one of these outages at the current time.
     pub(crate) fn nodes_with(&self, outages: &[&Outage]) -> Vec<Target> {
+        // An outage that begins right now counts, too.
+        let just_after_now = self.schedule.now + Span(1);
         let is_wanted =
-            |it: &&Period| outages.contains(&it.outage) && it.lasts_beyond(self.schedule.now + Span(1));
+            |period: &&Period| outages.contains(&period.outage) && period.lasts_beyond(just_after_now);
         self.periods.iter().filter(is_wanted).flat_map(|period| period.nodes.clone()).collect()
+    }
+
+    /// The nodes whose processes no outage keeps down at the current time.
+    pub(crate) fn running_nodes(&self) -> Vec<Target> {
+        self.nodes_but(&self.nodes_with(&ENDINGS))
     }
 
     /// The time of the last action or repair so far.
@@ -94,7 +108,8 @@ impl ScenarioBuilder<'_> {
             }
         }
         let mut events = Vec::new();
-        for (own, at) in all.iter().filter_map(|it| Some((it, it.period.end?))) {
+        for own in &all {
+            let Some(at) = own.period.end else { continue };
             let others = Vec::from_iter(all.iter().filter(|other| other.period.lasts_beyond(at)));
             let actions = repair(own, &others).into_iter().chain(self.restart(own, &others));
             events.extend(actions.map(|action| TimelineEvent { at, action }));
@@ -116,15 +131,13 @@ impl ScenarioBuilder<'_> {
         let mut nodes = if down.is_empty() { vec![Target::All] } else { self.nodes_but(&down) };
         // A target such as "the leader" may have meant any node, so only this period's own nodes are safe to restart.
         if down.iter().any(|node| number_of(*node).is_none()) {
-            nodes.retain(|node| own.period.nodes.contains(node) && !down.contains(&Target::All));
-            nodes.extend(
-                own.period
-                    .nodes
-                    .iter()
-                    .filter(|node| matches!(node, Target::Named(_)) && !down.contains(node)),
-            );
+            let own_nodes = &own.period.nodes;
+            nodes.retain(|node| own_nodes.contains(node) && !down.contains(&Target::All));
+            let named = own_nodes.iter().filter(|node| matches!(node, Target::Named(_)));
+            nodes.extend(named.filter(|node| !down.contains(node)));
         }
-        (own.period.outage.process != Process::GoesOn && !nodes.is_empty()).then_some(Action::Restart(nodes))
+        let may_have_ended = own.period.outage.process != Process::GoesOn;
+        (may_have_ended && !nodes.is_empty()).then_some(Action::Restart(nodes))
     }
 }
 
@@ -135,7 +148,8 @@ fn repair(own: &PeriodActions, others: &[&PeriodActions]) -> Vec<Action> {
         let ended = Vec::from_iter(others.iter().filter(|other| other.repairs.contains(repair)));
         // These two repairs name their node, so another outage with the same repair is the same fault, which must go
         // on.
-        if ended.is_empty() || !matches!(repair, Action::Resume(_) | Action::FreeDisk(_)) {
+        let is_still_needed = !ended.is_empty() && matches!(repair, Action::Resume(_) | Action::FreeDisk(_));
+        if !is_still_needed {
             actions.push(repair.clone());
             actions.extend(ended.into_iter().flat_map(|other| other.faults.clone()));
         }

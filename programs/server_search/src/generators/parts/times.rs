@@ -13,7 +13,11 @@ const MOMENT_UPDATES_WEIGHTS: [(u64, u32); 2] = [(2, 3), (16, 1)];
 /// With a shorter election timeout, a run would be over before its clients have had many answers.
 const ELECTION_TIMEOUT_MIN: Span = Span::millis(300);
 
+/// The time of an update is taken to be at least this, and so short that this many fit into an election timeout.
 const UPDATE_MIN: Span = Span::millis(5);
+const UPDATES_PER_TIMEOUT_MIN: u64 = 16;
+/// How many updates fit into an election timeout if the survey has not timed any.
+const DEFAULT_UPDATES_PER_TIMEOUT: u64 = 80;
 
 /// Long enough to outlast the retries of a typical client library, whose timeouts are a few seconds.
 const LONG_OUTAGE_MIN: Span = Span::seconds(6);
@@ -28,10 +32,10 @@ impl ScenarioBuilder<'_> {
     }
 
     /// The time that `count` consecutive updates take.
-    pub(crate) fn updates(&self, count: u64) -> Span {
+    pub(crate) fn time_for_updates(&self, count: u64) -> Span {
         let timeout = self.election_timeouts(1);
-        whole_micros(self.survey.calibration.update.unwrap_or(timeout / 80).clamp(UPDATE_MIN, timeout / 16))
-            * count
+        let measured = self.survey.calibration.update.unwrap_or(timeout / DEFAULT_UPDATES_PER_TIMEOUT);
+        whole_micros(measured.clamp(UPDATE_MIN, timeout / UPDATES_PER_TIMEOUT_MIN)) * count
     }
 
     /// The most time that a packet takes on slow links. A healthy cluster still keeps its leader.
@@ -40,7 +44,7 @@ impl ScenarioBuilder<'_> {
     }
 
     /// Draws a time so short that no node notices a missing leader.
-    pub(crate) fn fraction_of_election(&mut self) -> Span {
+    pub(crate) fn any_fraction_of_election(&mut self) -> Span {
         let part = self.draw.of(&ELECTION_DIVISOR_WEIGHTS);
         whole_micros(self.scenario.cluster.election_timeout_min / part).max(Span::millis(1))
     }
@@ -49,12 +53,13 @@ impl ScenarioBuilder<'_> {
     pub(crate) fn time_to_elect(&self) -> Span {
         let failover = self.survey.calibration.failover.unwrap_or_default();
         whole_micros(match self.is_leaderless() {
-            true => self.updates(8).max(failover * 2),
+            true => self.time_for_updates(8).max(failover * 2),
             false => self.election_timeouts(1).max(failover) * 5 / 4,
         })
     }
 
-    /// Whether the cluster goes on at once without its busiest node.
+    /// Whether the cluster seems to have no leader: no node says that it leads, and the others go on at once without the
+    /// busiest one.
     pub(crate) fn is_leaderless(&self) -> bool {
         let is_quick = |failover: Span| failover * 3 < self.scenario.cluster.election_timeout_min;
         !self.survey.start.has_leader && self.survey.calibration.failover.is_some_and(is_quick)
@@ -64,14 +69,14 @@ impl ScenarioBuilder<'_> {
     pub(crate) fn time_to_return(&self) -> Span {
         let calibration = &self.survey.calibration;
         let (start, election) = match self.scenario.cluster.nodes {
-            1 => (calibration.restart.max(calibration.recovery), self.updates(8)),
+            1 => (calibration.restart.max(calibration.recovery), self.time_for_updates(8)),
             _ => (calibration.restart, self.time_to_elect()),
         };
         whole_micros(start * 3 / 2 + election)
     }
 
     /// The least time for which an outage counts as long.
-    pub(crate) fn long_time(&self) -> Span {
+    pub(crate) fn long_outage_min(&self) -> Span {
         self.election_timeouts(2).max(LONG_OUTAGE_MIN)
     }
 
@@ -84,6 +89,7 @@ impl ScenarioBuilder<'_> {
     pub(crate) fn span_of_any_magnitude(&mut self, min: Span, max: Span) -> Span {
         let doublings = self.draw.below((max.0 / min.0).max(2).ilog2().into());
         let least = min * (1 << doublings);
+        // The last order of magnitude reaches up to `max`.
         let most = if max < least * 4 { max.max(least) } else { least * 2 };
         whole_micros(Span(self.draw.between(least.0, most.0)))
     }
@@ -106,25 +112,25 @@ impl ScenarioBuilder<'_> {
     }
 
     /// The time of one update, with the links and disks as they are.
-    pub(crate) fn update_time(&self) -> Span {
+    pub(crate) fn current_update_time(&self) -> Span {
         let if_in_force =
             |outage, time| if self.nodes_with(&[outage]).is_empty() { Span::ZERO } else { time };
-        self.updates(1)
+        self.time_for_updates(1)
             + if_in_force(&SLOW_LINKS, self.slow_packet_time() * 3)
-            + if_in_force(&SLOW_DISK, self.updates(4))
+            + if_in_force(&SLOW_DISK, self.time_for_updates(4))
     }
 
     /// Draws a short time, between that of one packet and that of a few updates.
-    pub(crate) fn moment(&mut self) -> Span {
-        let update = self.update_time();
+    pub(crate) fn any_brief_time(&mut self) -> Span {
+        let update = self.current_update_time();
         let most = self.draw.of(&MOMENT_UPDATES_WEIGHTS);
         self.span_of_any_magnitude(update / 8, update * most)
     }
 
     /// Draws the length of an outage that exceeds most timeouts. The time to recover grows by as much, because TCP and
     /// clients back off for about as long as an outage has lasted.
-    pub(crate) fn long_length(&mut self) -> Span {
-        let length = self.span_of_any_magnitude(self.long_time(), self.long_time() * 8);
+    pub(crate) fn any_long_outage_length(&mut self) -> Span {
+        let length = self.span_of_any_magnitude(self.long_outage_min(), self.long_outage_min() * 8);
         self.scenario.change_time_to_recover(|time| time + length);
         length
     }
@@ -133,12 +139,12 @@ impl ScenarioBuilder<'_> {
     pub(crate) fn time_to_rejoin(&self) -> Span {
         let heartbeat =
             if self.is_leaderless() { Span::ZERO } else { self.scenario.cluster.heartbeat_interval };
-        self.survey.calibration.restart + heartbeat + self.update_time() * 2
+        self.survey.calibration.restart + heartbeat + self.current_update_time() * 2
     }
 
     /// Draws a time close to what the cluster needs to carry on without a node.
-    pub(crate) fn failover(&mut self) -> Span {
+    pub(crate) fn any_failover_time(&mut self) -> Span {
         let time = if self.has_peers() { self.time_to_elect() } else { self.time_to_return() };
-        self.any_span(time * 2 / 3, time * 4 / 3) + self.update_time() * 2
+        self.any_span(time * 2 / 3, time * 4 / 3) + self.current_update_time() * 2
     }
 }

@@ -47,15 +47,13 @@ impl Episode<'_, '_> {
         let targets_leader = match situation {
             Leader | CutOffLeader => true,
             Follower => false,
-            _ => self.run.draw.happens(odds::TARGETS_LEADER),
+            _ => self.happens(odds::TARGETS_LEADER),
         };
         self.choose_nodes(targets_leader);
         self.update_and_wait(self.other, 3);
         let mut wait = Wait { among: vec![self.node], ..Wait::new(situation, self.run.time_to_elect()) };
         match situation {
-            Leader if self.has_quorum_without_node && self.run.draw.happens(odds::NEW_LEADER) => {
-                self.replace_leader()
-            }
+            Leader if self.has_quorum_without_node && self.happens(odds::NEW_LEADER) => self.replace_leader(),
             Leader | Follower => self.start_updates(),
             Acknowledging | Answering => {
                 self.start_updates();
@@ -77,9 +75,10 @@ impl Episode<'_, '_> {
         let names =
             [(Leader, leader, &[][..]), (Follower, follower, &[]), (Follower, self.third, &[follower])];
         for (situation, name, except) in names {
-            let mut wait = self.naming(situation, name, except);
+            let mut wait = self.wait_that_names(situation, name, except);
             // A smaller cluster has no such node, but the later actions still need the name.
-            if self.run.replicas().len() <= usize::from(situation == Follower) + except.len() {
+            let nodes_needed = 1 + usize::from(situation == Follower) + except.len();
+            if self.run.replicas().len() < nodes_needed {
                 wait.within = Span::micros(1);
             }
             self.wait_until(wait);
@@ -96,15 +95,15 @@ impl Episode<'_, '_> {
 
     /// Takes the leader out while it has unfinished updates, and makes its successor the episode's node.
     fn replace_leader(&mut self) {
-        let wait = self.naming(Leader, self.third, &[]);
+        let wait = self.wait_that_names(Leader, self.third, &[]);
         self.wait_until(wait);
         self.update(self.third, 2);
         self.wait_a_moment();
-        self.begin_absence(self.third, true);
+        self.begin_absence(self.third);
         self.has_quorum_without_node = false;
-        self.run.load(Load::reads(2).at(&[self.other]).over(self.run.updates(4)));
+        self.run.load(Load::reads(2).at(&[self.other]).over(self.run.time_for_updates(4)));
         for (situation, name) in [(Leader, self.node), (Follower, self.other)] {
-            let wait = self.naming(situation, name, &[self.third]);
+            let wait = self.wait_that_names(situation, name, &[self.third]);
             self.wait_until(wait);
         }
         self.update_anywhere(1);
@@ -112,27 +111,26 @@ impl Episode<'_, '_> {
     }
 
     fn cut_off(&mut self) {
-        self.begin_absence(self.node, false);
+        self.begin_isolation(self.node);
         let count = self.run.draw.any_of(&[2, 8]);
         self.run.wait(Span::micros(1));
         self.run.load(Load::of(&[Write], count).at(&[self.node]).by_clients(count as u32));
-        if self.has_quorum_without_node && self.run.draw.happens(odds::MAJORITY_MOVES_ON) {
+        if self.has_quorum_without_node && self.happens(odds::MAJORITY_MOVES_ON) {
             self.go_on_without(self.node, 2);
         }
         self.wait_a_moment();
     }
 
-    /// Takes the node out while the others make updates. Returns how many updates it misses.
-    fn fall_behind(&mut self, may_end_process: bool) -> u64 {
-        self.begin_absence(self.node, may_end_process);
+    /// Lets the others make updates while the node is out. Returns how many updates it misses.
+    fn fall_behind(&mut self) -> u64 {
         let count = self.run.draw.of(&odds::MISSED_UPDATES_FACTORS) * MISSED_UPDATES;
-        let count = self.run.affordable(count).max(MISSED_UPDATES / 2);
+        let count = self.run.fewer_if_costly(count).max(MISSED_UPDATES / 2);
         self.go_on_without(self.node, count);
-        // After a compaction, the node needs more than the end of a log.
+        // A command may compact the log, so that the node will need more than the log's end.
         for position in 0..self.run.system.declaration.operator_commands().len() {
-            if self.run.draw.happens(odds::COMMAND_WHILE_AWAY) {
+            if self.happens(odds::COMMAND_WHILE_AWAY) {
                 self.run.give_command(position, &[self.other, self.third]);
-                self.run.wait(self.run.updates(8) + self.pace * 4);
+                self.run.wait(self.run.time_for_updates(8) + self.update_time * 4);
             }
         }
         count
@@ -140,10 +138,11 @@ impl Episode<'_, '_> {
 
     /// Returns the fewest missed updates with which the node counts as behind. Some updates may have failed.
     fn fall_behind_and_stay(&mut self) -> u64 {
-        let count = self.fall_behind(false);
-        if self.run.draw.happens(odds::HAS_JUST_RETURNED) {
+        self.begin_isolation(self.node);
+        let count = self.fall_behind();
+        if self.happens(odds::HAS_JUST_RETURNED) {
             self.end_outages();
-            let gap = self.moment().min(self.run.scenario.cluster.heartbeat_interval / 2);
+            let gap = self.any_brief_time().min(self.run.scenario.cluster.heartbeat_interval / 2);
             self.run.wait(gap);
         }
         count / 2
@@ -152,12 +151,7 @@ impl Episode<'_, '_> {
     /// Makes one node send another a lot of data, over narrow links. Returns the wait for that transfer, and the target
     /// of the move.
     fn start_transfer(&mut self, situation: NodeSituation) -> (Wait, Target) {
-        let mut triggers = self.run.survey.triggers.clone();
-        triggers.retain(|trigger| {
-            *trigger != Trigger::LostDisk || self.run.can_lose_disk() && !self.has_lost_disk
-        });
-        let is_triggered = !triggers.is_empty() && !self.run.draw.happens(odds::TRANSFER_BY_ABSENCE);
-        let trigger = is_triggered.then(|| self.run.draw.any_of(&triggers));
+        let trigger = self.choose_trigger();
         let target = if situation == ReceivingTransfer { self.node } else { self.other };
         let at_least = Some(self.bytes_before_move());
         let mut wait =
@@ -169,13 +163,14 @@ impl Episode<'_, '_> {
         let mut narrowed = self.node;
         match trigger {
             None => {
-                self.fall_behind(true);
+                self.begin_absence(self.node);
+                self.fall_behind();
                 self.end_outages();
             }
             Some(Trigger::LostDisk) => {
                 self.update_and_wait(self.other, MISSED_UPDATES);
                 // The latest updates are then on as few nodes as possible.
-                self.begin_absence(self.third, false);
+                self.begin_isolation(self.third);
                 self.update_and_wait(self.other, 3);
                 self.end_outages();
                 self.lose_disk(self.node);
@@ -195,12 +190,23 @@ impl Episode<'_, '_> {
         (wait, target)
     }
 
+    /// Draws what starts a transfer. With `None`, an absence of the node does.
+    fn choose_trigger(&mut self) -> Option<Trigger> {
+        let may_lose_disk = self.run.can_lose_disk() && !self.has_lost_disk;
+        let mut triggers = self.run.survey.triggers.clone();
+        triggers.retain(|trigger| *trigger != Trigger::LostDisk || may_lose_disk);
+        if triggers.is_empty() || self.happens(odds::TRANSFER_BY_ABSENCE) {
+            return None;
+        }
+        Some(self.run.draw.any_of(&triggers))
+    }
+
     /// Draws how much of a transfer passes before the move, from the first packet to a few long values.
     fn bytes_before_move(&mut self) -> u64 {
         let operations = &self.run.scenario.operations;
         let has_long_values = matches!(operations.workloads[..], [only] if only.row().has_long_values);
         let most = if has_long_values { 3 * operations.value_size } else { operations.value_size };
-        if self.run.draw.happens(odds::EARLY_IN_TRANSFER) {
+        if self.happens(odds::EARLY_IN_TRANSFER) {
             TRANSFER_MIN
         } else {
             TRANSFER_MIN + self.run.draw.between(0, most)
@@ -211,7 +217,7 @@ impl Episode<'_, '_> {
         let ending = self.run.any_allowed(&ENDINGS).expect("the system has this situation");
         self.start_updates();
         let period = self.run.begin(ending, &[self.node]);
-        if self.has_quorum_without_node && self.run.draw.happens(odds::OUTLASTS_FAILOVER) {
+        if self.has_quorum_without_node && self.happens(odds::OUTLASTS_FAILOVER) {
             self.go_on_without(self.node, 3);
         }
         self.run.end(period);

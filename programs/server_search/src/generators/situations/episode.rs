@@ -9,7 +9,7 @@ use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::model::{Action, Distribution, NodeSituation, Wait};
 use seaworthy_engine::scenarios::scalar::Target;
-use seaworthy_search::generators::language::draw::whole_micros;
+use seaworthy_search::generators::language::draw::{Odds, whole_micros};
 
 /// The final reads ask each node for each key, so only this many updates of a run can add one.
 const KEYS_MAX: u64 = 20;
@@ -17,10 +17,12 @@ const KEYS_MAX: u64 = 20;
 /// Separates a wait from the outages around it, whose actions come first at any given time.
 const INSTANT: Span = Span::micros(1);
 
+/// Writes one part of a run: it brings a node into a situation, and then makes a move at that node.
 pub(super) struct Episode<'r, 'a> {
+    /// The run that the episode is added to.
     pub(super) run: &'r mut ScenarioBuilder<'a>,
     /// Roughly how long an update takes with this run's links and disks.
-    pub(super) pace: Span,
+    pub(super) update_time: Span,
     latency: Distribution,
     /// The node that the episode is about.
     pub(super) node: Target,
@@ -50,7 +52,7 @@ impl<'r, 'a> Episode<'r, 'a> {
         run.node_with_own_clients = Some(node);
         let mut episode = Self {
             run,
-            pace: (latency + sync) * 2 + Span::millis(1),
+            update_time: (latency + sync) * 2 + Span::millis(1),
             latency: up_to(latency),
             node,
             other,
@@ -66,11 +68,16 @@ impl<'r, 'a> Episode<'r, 'a> {
         episode
     }
 
+    /// Draws whether something with these odds happens.
+    pub(super) fn happens(&mut self, odds: Odds) -> bool {
+        self.run.draw.happens(odds)
+    }
+
     /// May take the third node out, so that every acknowledgement depends on the other two. Returns whether it did.
     pub(super) fn make_quorum_bare_sometimes(&mut self) -> bool {
-        let is_bare = self.run.tolerates_node_loss() && self.run.draw.happens(odds::BARE_QUORUM);
+        let is_bare = self.run.tolerates_node_loss() && self.happens(odds::BARE_QUORUM);
         if is_bare {
-            self.begin_absence(self.third, false);
+            self.begin_isolation(self.third);
             self.has_quorum_without_node = false;
         }
         is_bare
@@ -78,7 +85,8 @@ impl<'r, 'a> Episode<'r, 'a> {
 
     /// Waits until the node takes part again, and gives it a few requests.
     pub(super) fn settle(&mut self) {
-        // A stuck node may exchange messages as fast as its links allow, which would cost far more than the rest of the run.
+        // Slow the links down meanwhile. A stuck node may exchange messages as fast as its links allow, which
+        // would cost far more than the rest of the run.
         self.set_latency(Distribution::Constant(
             self.run.slow_packet_time().min(self.run.scenario.cluster.heartbeat_interval / 10),
         ));
@@ -105,8 +113,10 @@ impl<'r, 'a> Episode<'r, 'a> {
         let roles = self.run.system.declaration.roles;
         let has_clients =
             |node: &Target| number_of(*node).is_some_and(|it| roles.has_clients_at(NodeId::new(it)));
-        if !self.run.survey.start.do_all_answer || !self.run.replicas().iter().all(has_clients) {
-            return self.run.wait(self.pace * 4);
+        let expects_answer =
+            self.run.survey.start.do_all_answer && self.run.replicas().iter().all(has_clients);
+        if !expects_answer {
+            return self.run.wait(self.update_time * 4);
         }
         self.run.schedule.insist();
         let within = self.run.time_to_return() * 2;
@@ -124,17 +134,33 @@ impl<'r, 'a> Episode<'r, 'a> {
     }
 
     /// A wait that gives `name` to any replica in the situation, apart from those in `except`.
-    pub(super) fn naming(&mut self, situation: NodeSituation, name: Target, except: &[Target]) -> Wait {
+    pub(super) fn wait_that_names(
+        &mut self,
+        situation: NodeSituation,
+        name: Target,
+        except: &[Target],
+    ) -> Wait {
         let among = self.run.shuffled(self.run.replicas());
         let within = self.run.time_to_return() * 2;
         Wait { among, except: except.to_vec(), name: name.name(), ..Wait::new(situation, within) }
     }
 
-    /// Takes a node out until [`Self::end_outages`], mostly by cutting it off. With `may_end_process`, it may be down instead.
-    pub(super) fn begin_absence(&mut self, node: Target, may_end_process: bool) {
-        let is_cheap = may_end_process && !self.run.survey.calibration.starts_slowly();
-        let choices: &[&Outage] =
-            if is_cheap { &[&ISOLATION, &ISOLATION, &KILL, &STOP, &POWER_LOSS] } else { &[&ISOLATION] };
+    /// Cuts a node off until [`Self::end_outages`].
+    pub(super) fn begin_isolation(&mut self, node: Target) {
+        self.begin_one_of(&[&ISOLATION], node);
+    }
+
+    /// Like [`Self::begin_isolation`], but the node may be down instead, if its restart is cheap.
+    pub(super) fn begin_absence(&mut self, node: Target) {
+        if self.run.survey.calibration.starts_slowly() {
+            self.begin_isolation(node);
+        } else {
+            self.begin_one_of(&[&ISOLATION, &ISOLATION, &KILL, &STOP, &POWER_LOSS], node);
+        }
+    }
+
+    /// Begins one of the `choices` at `node`. If the system allows none of them, any other absence will do.
+    fn begin_one_of(&mut self, choices: &[&'static Outage], node: Target) {
         if let Some(outage) = self.run.any_allowed(choices).or_else(|| self.run.any_allowed(&ABSENCES)) {
             self.outages.push((self.run.begin(outage, &[node]), node));
         }
@@ -143,7 +169,7 @@ impl<'r, 'a> Episode<'r, 'a> {
     pub(super) fn end_outages(&mut self) {
         for (period, node) in std::mem::take(&mut self.outages) {
             self.run.end(period);
-            if self.run.survey.start.lacks_datagrams && self.run.draw.happens(odds::RESETS_ON_RETURN) {
+            if self.run.survey.start.lacks_datagrams && self.happens(odds::RESETS_ON_RETURN) {
                 self.run.act(Action::ResetConnections(node));
             }
         }
@@ -154,12 +180,15 @@ impl<'r, 'a> Episode<'r, 'a> {
     pub(super) fn go_on_without(&mut self, node: Target, count: u64) {
         let peer = if node == self.other { self.third } else { self.other };
         if !self.run.is_leaderless() {
-            let mut wait = self.naming(NodeSituation::Leader, peer, &[node]);
-            wait.name.take_if(|_| node != self.node);
+            let mut wait = self.wait_that_names(NodeSituation::Leader, peer, &[node]);
+            // The new leader takes over the name `$other` only if it is the episode's own node that is out.
+            if node != self.node {
+                wait.name = None;
+            }
             self.wait_until(wait);
         }
         if node == self.node && 2 < self.run.replicas().len() {
-            let wait = self.naming(NodeSituation::Follower, self.third, &[self.node, self.other]);
+            let wait = self.wait_that_names(NodeSituation::Follower, self.third, &[self.node, self.other]);
             self.wait_until(Wait { within: INSTANT, ..wait });
         }
         // A leader that we could only guess may still need its election.
@@ -173,7 +202,7 @@ impl<'r, 'a> Episode<'r, 'a> {
     /// Waits until the updates are acknowledged, or would have been even after an election.
     pub(super) fn update_and_wait(&mut self, node: Target, count: u64) {
         self.update(node, count);
-        let within = self.run.time_to_elect() + (self.pace + self.run.updates(1)) * count;
+        let within = self.run.time_to_elect() + (self.update_time + self.run.time_for_updates(1)) * count;
         self.wait_until(Wait { at_least: Some(count), ..Wait::new(NodeSituation::Acknowledging, within) });
     }
 
@@ -197,16 +226,15 @@ impl<'r, 'a> Episode<'r, 'a> {
     }
 
     /// Draws a short time, from a fraction of an update to several updates.
-    pub(super) fn moment(&mut self) -> Span {
-        let most = self
-            .run
-            .draw
-            .of(&[(self.pace * 2, odds::SHORT_MOMENT_WEIGHT), (self.run.updates(16).max(self.pace * 4), 1)]);
-        self.run.span_of_any_magnitude(self.pace / 8, most)
+    pub(super) fn any_brief_time(&mut self) -> Span {
+        let short = self.update_time * 2;
+        let long = self.run.time_for_updates(16).max(self.update_time * 4);
+        let most = self.run.draw.of(&[(short, odds::SHORT_MOMENT_WEIGHT), (long, 1)]);
+        self.run.span_of_any_magnitude(self.update_time / 8, most)
     }
 
     pub(super) fn wait_a_moment(&mut self) {
-        let gap = self.moment();
+        let gap = self.any_brief_time();
         self.run.wait(gap);
     }
 }

@@ -33,13 +33,18 @@ pub(crate) fn is_cluster(system: &SystemDescription) -> bool {
     declaration.has_clients && 1 < replicas.unwrap_or(nodes)
 }
 
+/// The situations and moves that the system allows, each once.
 pub(super) fn table(builder: &ScenarioBuilder<'_>) -> SituationTable {
     let mut table = SituationTable { situations: Vec::new(), moves: Vec::new() };
     for situation in entries::allowed(builder) {
-        table.situations.extend((!table.situations.contains(&situation)).then_some(situation));
+        if !table.situations.contains(&situation) {
+            table.situations.push(situation);
+        }
     }
     for name in moves::allowed(builder).into_iter().map(|it| it.name(builder)) {
-        table.moves.extend((!table.moves.contains(&name)).then_some(name));
+        if !table.moves.contains(&name) {
+            table.moves.push(name);
+        }
     }
     table
 }
@@ -53,7 +58,9 @@ pub(super) fn write(builder: &mut ScenarioBuilder<'_>) {
     let turn = builder.seed.wrapping_mul(2);
     let first = pair_in_turn(builder, turn, &situations, &moves);
     let second = pair_in_turn(builder, turn + 1, &situations, &moves);
-    choose_values(builder, [first.0, second.0].into_iter().any(entries::needs_large_state));
+    let needs_large_state =
+        [first, second].iter().any(|(situation, _)| entries::needs_large_state(*situation));
+    choose_values(builder, needs_large_state);
     // Even at the slowest speeds, a healthy cluster keeps its leader.
     let slowest = (builder.scenario.cluster.heartbeat_interval / 4).max(FASTEST);
     let latency = builder.span_of_any_magnitude(FASTEST, slowest);
@@ -61,9 +68,10 @@ pub(super) fn write(builder: &mut ScenarioBuilder<'_>) {
     let has_second =
         !builder.survey.calibration.starts_slowly() || builder.draw.happens(odds::SECOND_EPISODE_IF_SLOW);
     let mut episode = Episode::new(builder, latency, sync);
-    episode.write(first, !has_second);
-    if has_second {
-        episode.write(second, true);
+    let pairs = if has_second { vec![first, second] } else { vec![first] };
+    for (position, (situation, first_move)) in pairs.iter().enumerate() {
+        let is_last = position + 1 == pairs.len();
+        episode.write(*situation, *first_move, is_last);
     }
 }
 

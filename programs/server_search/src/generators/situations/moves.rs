@@ -32,9 +32,16 @@ pub(super) fn allowed(builder: &ScenarioBuilder<'_>) -> Vec<Move> {
     let commands = if system.supports(FaultKind::Operate) { system.operator_commands().len() } else { 0 };
     let mut others =
         Vec::from_iter((0..commands).cycle().take(commands.max(COMMAND_TURNS)).map(Move::Command));
-    others.extend(system.has_clients.then_some(Move::Burst));
-    others.extend(system.supports(FaultKind::WallClockBack).then_some(Move::WallClock));
-    others.extend(builder.can_lose_disk().then_some(Move::LostDisk));
+    if system.has_clients {
+        others.push(Move::Burst);
+    }
+    if system.supports(FaultKind::WallClockBack) {
+        others.push(Move::WallClock);
+    }
+    if builder.can_lose_disk() {
+        others.push(Move::LostDisk);
+    }
+    // Spread these moves among the outages, so that every fourth turn has one.
     for (number, other) in others.into_iter().enumerate() {
         moves.insert((4 * number).min(moves.len()), other);
     }
@@ -45,7 +52,9 @@ impl Move {
     pub(super) fn name(self, builder: &ScenarioBuilder<'_>) -> String {
         match self {
             Self::Out(outage) => {
-                OUTAGES.iter().find(|(_, it)| *it == outage).expect("each move is listed").0.into()
+                let (label, _) =
+                    OUTAGES.iter().find(|(_, listed)| *listed == outage).expect("each move is listed");
+                (*label).into()
             }
             Self::Command(position) => {
                 format!("command {}", builder.system.declaration.operator_commands()[position])
@@ -67,8 +76,8 @@ impl Episode<'_, '_> {
             }
             Move::Burst => {
                 let count = self.run.draw.any_of(&odds::BURST_SIZES);
-                let count = self.run.affordable(count);
-                let length = self.pace * count / self.run.draw.any_of(&odds::BURST_SPEEDS);
+                let count = self.run.fewer_if_costly(count);
+                let length = self.update_time * count / self.run.draw.any_of(&odds::BURST_SPEEDS);
                 self.run.load(
                     Load::of(&[Write, Write, Write, Read], count).at(&[node]).by_clients(5).over(length),
                 );
@@ -92,21 +101,19 @@ impl Episode<'_, '_> {
             return self.break_disk(outage, node);
         }
         let period = self.run.begin(outage, &[node]);
-        if outage.process == Process::Ends && self.run.draw.happens(odds::INTERRUPTED_RESTART) {
-            let length = self.moment();
+        if outage.process == Process::Ends && self.happens(odds::INTERRUPTED_RESTART) {
+            let length = self.any_brief_time();
             self.run.starting_at(self.run.schedule.now + Span::micros(1), |run| {
                 run.begin_for(&INTERRUPTED_START, &[node], length)
             });
         }
-        if outage != &RESET && !self.has_had_long_outage && self.run.draw.happens(odds::LONG_OUTAGE) {
+        let can_last = outage != &RESET;
+        if can_last && !self.has_had_long_outage && self.happens(odds::LONG_OUTAGE) {
             self.has_had_long_outage = true;
             self.go_on_without(node, 2);
-            let length = self.run.long_length();
+            let length = self.run.any_long_outage_length();
             self.run.wait(length);
-        } else if outage != &RESET
-            && self.has_quorum_without_node
-            && self.run.draw.happens(odds::OUTLASTS_FAILOVER)
-        {
+        } else if can_last && self.has_quorum_without_node && self.happens(odds::OUTLASTS_FAILOVER) {
             self.go_on_without(node, 2);
             self.run.load(Load::reads(2).at(&[node]));
         }
@@ -116,12 +123,9 @@ impl Episode<'_, '_> {
 
     /// Injects a disk fault together with updates, because the fault has no effect unless the node writes something.
     fn break_disk(&mut self, outage: &'static Outage, node: Target) {
-        let length = self.pace * 8 + self.run.updates(4);
+        let length = self.update_time * 8 + self.run.time_for_updates(4);
         let is_unsynced = outage == &HUNG_SYNC || outage == &FAILED_SYNC;
-        if is_unsynced
-            && self.run.allows(&POWER_LOSS)
-            && self.run.draw.happens(odds::POWER_LOSS_AFTER_BAD_SYNC)
-        {
+        if is_unsynced && self.run.allows(&POWER_LOSS) && self.happens(odds::POWER_LOSS_AFTER_BAD_SYNC) {
             self.run.begin_for(outage, &[node], length * 2);
             self.update_anywhere(2);
             self.run.wait(length);

@@ -5,6 +5,7 @@
 //! clock on each tick. So a start gets as old as its budget of steps allows, and a timer that the host does see can
 //! only make it older.
 
+use super::calibration::file_points_of;
 use super::start::{ready_time, start_until};
 use super::suites::time_of_first_fault;
 use crate::generators::parts::ScenarioBuilder;
@@ -59,40 +60,42 @@ pub(crate) fn survey_aging(start: &ScenarioBuilder<'_>, surveyor: &Surveyor, rou
         let ready = ready_time(start);
         let has_load = start.system.declaration.has_clients
             || start.survey.start.suite.as_ref().is_some_and(|suite| !suite.drivers.is_empty());
-        let run_until = |age| {
+        let run_to_age = |age| {
             let mut old = ScenarioBuilder::new(start.seed, start.system);
             old.scenario = start.scenario.clone();
             old.survey = start.survey.clone();
             set_age(&mut old, age);
             surveyor.run(&start_until(&old, ready_time(&old)))
         };
-        let young = run_until(Span::ZERO);
+        let young = run_to_age(Span::ZERO);
         let mut earlier_age = Span::ZERO;
         let mut earlier_steps = young.steps;
         let mut age = Span::seconds(AGES[0]);
-        let mut seen = run_until(age);
+        let mut seen = run_to_age(age);
         for _ in 0..EXTENSIONS_MAX {
-            // Extrapolates linearly from the last two runs.
+            // Estimates the steps of aging up to the age `later`, by extrapolating linearly from the last two runs.
             let steps_at = |later: Span| {
                 let further = seen.steps.saturating_sub(earlier_steps) * millis(later - age)
                     / millis(age - earlier_age);
                 seen.steps.saturating_sub(young.steps) + further
             };
             let wanted = wanted_age(&seen.events, ready, budget, &steps_at);
-            if wanted <= age || !seen.is_whole || natural_end(&seen, ready, has_load).is_some() {
+            let can_grow_older = seen.is_whole && natural_end(&seen, ready, has_load).is_none();
+            if wanted <= age || !can_grow_older {
                 break;
             }
             earlier_age = age;
             earlier_steps = seen.steps;
             age = wanted;
-            seen = run_until(age);
+            seen = run_to_age(age);
         }
         if let Some(end) = natural_end(&seen, ready, has_load) {
-            age = age.min(Span::seconds(millis(end - ready - RUN_TIME) / 1_000));
+            age = age.min(whole_seconds(end - ready - RUN_TIME));
         }
         let mut chores = chores(&seen.events, ready);
         chores.retain(|chore| chore.at < ready + age);
-        Aging { age, is_cheap: seen.steps.saturating_sub(young.steps) <= CHEAP_STEPS * 3 / 2, chores }
+        let steps_of_aging = seen.steps.saturating_sub(young.steps);
+        Aging { age, is_cheap: steps_of_aging <= CHEAP_STEPS * 3 / 2, chores }
     })
 }
 
@@ -107,13 +110,17 @@ pub(crate) fn set_age(start: &mut ScenarioBuilder<'_>, age: Span) {
 fn wanted_age(events: &[SurveyEvent], ready: Span, budget: u64, steps_at: &dyn Fn(Span) -> u64) -> Span {
     let after_timers = events.iter().filter_map(|event| match event.kind {
         SurveyEventKind::LongTimer(length) => {
-            Some(Span::seconds(millis(event.at.since_start() + length + TIME_AFTER_TIMER - ready) / 1_000))
+            Some(whole_seconds(event.at.since_start() + length + TIME_AFTER_TIMER - ready))
         }
         _ => None,
     });
     let fixed_ages =
         AGES.map(Span::seconds).into_iter().filter(|age| *age <= USUAL_AGE || steps_at(*age) <= CHEAP_STEPS);
     after_timers.chain(fixed_ages).filter(|age| steps_at(*age) <= budget).max().unwrap_or_default()
+}
+
+fn whole_seconds(span: Span) -> Span {
+    Span::seconds(millis(span) / 1_000)
 }
 
 /// The time at which the start hit a limit or a program finished, such as a `sleep` that only keeps a container alive.
@@ -133,13 +140,17 @@ fn chores(events: &[SurveyEvent], ready: Span) -> Vec<Chore> {
     let relevant =
         Vec::from_iter(events.iter().filter(|it| is_request(it) || matches!(it.kind, FilePoint(..))));
     let is_same_work = |one: &&SurveyEvent, next: &&SurveyEvent| {
-        next.at - one.at <= if is_request(one) { TIME_AFTER_REQUEST } else { PAUSE_WITHIN_WORK }
+        let gap_max = if is_request(one) { TIME_AFTER_REQUEST } else { PAUSE_WITHIN_WORK };
+        next.at - one.at <= gap_max
     };
     let mut chores = Vec::<Chore>::new();
-    for work in relevant.chunk_by(is_same_work).filter(|work| !work.iter().any(|it| is_request(it))) {
+    for work in relevant.chunk_by(is_same_work) {
+        if work.iter().any(|event| is_request(event)) {
+            continue;
+        }
         let chore = chore_of(work);
-        if ready < chore.at && chores.iter().filter(|other| other.operations == chore.operations).count() < 2
-        {
+        let earlier_occurrences = chores.iter().filter(|other| other.operations == chore.operations).count();
+        if ready < chore.at && earlier_occurrences < 2 {
             chores.push(chore);
         }
     }
@@ -151,18 +162,9 @@ fn chores(events: &[SurveyEvent], ready: Span) -> Vec<Chore> {
 /// Summarizes the file operations in `work`, which must not be empty.
 fn chore_of(work: &[&SurveyEvent]) -> Chore {
     let nodes = BTreeSet::from_iter(work.iter().map(|event| event.node));
-    let most = |fault| {
-        let count = |node| {
-            let points = work.iter().filter_map(|event| match &event.kind {
-                SurveyEventKind::FilePoint(point, path) if event.node == node => {
-                    Some((*point, path.as_str()))
-                }
-                _ => None,
-            });
-            count_file_operations(&Vec::from_iter(points), fault)
-        };
-        nodes.iter().copied().map(count).max().unwrap_or(0)
-    };
+    let work_by_node = Vec::from_iter(nodes.iter().map(|node| file_points_of(node.get(), work)));
+    let most =
+        |fault| work_by_node.iter().map(|points| count_file_operations(points, fault)).max().unwrap_or(0);
     Chore {
         at: work[0].at.since_start(),
         length: work[work.len() - 1].at - work[0].at,

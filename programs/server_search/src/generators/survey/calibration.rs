@@ -1,14 +1,14 @@
 //! Measures a server's speed, as the second part of a survey. In a single run, a ready cluster takes writes, runs the
 //! operator's commands and loses its leader. That node then catches up, and is stopped.
 
-use super::readiness::is_socket_call;
+use super::readiness::{is_answer, is_answer_to_update, is_socket_call};
 use super::start::{ready_time, start_until};
 use super::suites::openings;
 use crate::generators::parts::ScenarioBuilder;
 use crate::generators::parts::load::STARTED_CLIENTS;
 use crate::generators::parts::survey_results::{Calibration, FileWork, IoTrigger};
 use seaworthy_engine::base::time::Span;
-use seaworthy_engine::scenarios::model::{Action, FileFault, Operations};
+use seaworthy_engine::scenarios::model::{Action, CrashPoint, FileFault, Operations};
 use seaworthy_engine::scenarios::scalar::Target;
 use seaworthy_engine::scenarios::survey_event::{SurveyEvent, SurveyEventKind};
 use seaworthy_search::generators::language::schedule::Schedule;
@@ -20,7 +20,7 @@ use std::ops::Range;
 const UPDATES: usize = 8;
 
 /// How many election timeouts the leader is away for.
-const ABSENCE: u64 = 3;
+const ABSENCE_TIMEOUTS: u64 = 3;
 
 /// How many updates the other nodes receive per election timeout while the leader is away.
 const UPDATES_PER_TIMEOUT: u64 = 6;
@@ -34,15 +34,17 @@ struct Plan<'a> {
 
 /// Calibrates the cluster of a start that has been surveyed.
 pub(crate) fn calibrate(builder: &ScenarioBuilder<'_>) -> Calibration {
-    match builder.system.surveyor.as_ref().filter(|_| builder.system.declaration.has_clients) {
-        Some(surveyor) => surveyor.once(("calibration", builder.seed), || measure(builder, surveyor)),
-        // An application is treated as slow to start, so that a round has fewer starts. That doesn't apply if its tests
-        // can begin in several ways, because each way needs its own starts.
-        None if builder.survey.start.suite.as_ref().is_some_and(|it| openings(&it.suite).len() <= 1) => {
-            Calibration { restart: builder.election_timeouts(1), ..Calibration::default() }
-        }
-        None => Calibration::default(),
+    if builder.system.declaration.has_clients
+        && let Some(surveyor) = &builder.system.surveyor
+    {
+        return surveyor.once(("calibration", builder.seed), || measure(builder, surveyor));
     }
+    // An application is treated as slow to start, so that a round has fewer starts. That doesn't apply if its tests
+    // can begin in several ways, because each way needs its own starts.
+    let has_one_opening =
+        builder.survey.start.suite.as_ref().is_some_and(|ready| openings(&ready.suite).len() <= 1);
+    let restart = if has_one_opening { builder.election_timeouts(1) } else { Span::ZERO };
+    Calibration { restart, ..Calibration::default() }
 }
 
 /// Runs the planned scenario, and derives the server's speeds from its events.
@@ -56,42 +58,62 @@ fn measure(builder: &ScenarioBuilder<'_>, surveyor: &Surveyor) -> Calibration {
     scenario.duration = duration;
     scenario.workload.iter_mut().for_each(|workload| workload.stop = Some(ready_time(builder)));
     let result = surveyor.run(&scenario);
-    let during = |times: &Range<Span>| {
-        Vec::from_iter(result.events.iter().filter(|it| times.contains(&it.at.since_start())))
-    };
-    // Lists how long after the start of `times` each wanted event happened.
-    let delays = |times: &Range<Span>, is_wanted: &dyn Fn(&SurveyEvent) -> bool| {
-        let wanted = during(times).into_iter().filter(|it| is_wanted(it));
-        Vec::from_iter(wanted.map(|it| it.at.since_start() - times.start))
-    };
-    let is_update = |it: &SurveyEvent| it.kind == SurveyEventKind::Answer { is_update: true };
-    let updates = delays(&triggers[0].1, &is_update);
-    let start = triggers.iter().find(|(trigger, _)| *trigger == IoTrigger::Start).map(|(_, times)| times);
-    let is_answer =
-        |it: &SurveyEvent| it.node.get() == leader && matches!(it.kind, SurveyEventKind::Answer { .. });
-    let recovery = start.and_then(|times| delays(times, &is_answer).first().copied());
-    let restart = start.map(|times| {
-        let calls = delays(times, &|it| it.node.get() == leader && is_socket_call(it));
-        calls.first().copied().unwrap_or(times.end - times.start)
-    });
-    let work = |(trigger, times): &(IoTrigger, Range<Span>)| file_work(*trigger, leader, &during(times));
-    Calibration {
+    let events = &result.events;
+
+    let is_at_leader = |event: &SurveyEvent| event.node.get() == leader;
+    let (_, times_of_writes) = &triggers[0];
+    let updates = delays_within(times_of_writes, events, is_answer_to_update);
+    let updates_without_leader =
+        delays_within(&absence, events, |event| !is_at_leader(event) && is_answer_to_update(event));
+    let mut calibration = Calibration {
         update: updates.last().map(|last| Span(last.0 / updates.len() as u64)),
-        failover: failover(builder, &delays(&absence, &|it| it.node.get() != leader && is_update(it))),
-        restart: restart.filter(|_| result.is_whole).unwrap_or_default(),
-        recovery: recovery.unwrap_or_default(),
-        files: result.is_whole.then(|| triggers.iter().map(work).collect()),
+        failover: failover(builder, &updates_without_leader),
+        ..Calibration::default()
+    };
+
+    if let Some((_, times)) = triggers.iter().find(|(trigger, _)| *trigger == IoTrigger::Start) {
+        let answers = delays_within(times, events, |event| is_at_leader(event) && is_answer(event));
+        calibration.recovery = answers.first().copied().unwrap_or_default();
+        if result.is_whole {
+            let socket_calls =
+                delays_within(times, events, |event| is_at_leader(event) && is_socket_call(event));
+            calibration.restart = socket_calls.first().copied().unwrap_or(times.end - times.start);
+        }
     }
+    if result.is_whole {
+        let work = triggers
+            .iter()
+            .map(|(trigger, times)| file_work(*trigger, leader, &events_within(times, events)));
+        calibration.files = Some(work.collect());
+    }
+    calibration
+}
+
+fn events_within<'e>(times: &Range<Span>, events: &'e [SurveyEvent]) -> Vec<&'e SurveyEvent> {
+    events.iter().filter(|event| times.contains(&event.at.since_start())).collect()
+}
+
+/// How long after the start of `times` each wanted event within them happened.
+fn delays_within(
+    times: &Range<Span>,
+    events: &[SurveyEvent],
+    is_wanted: impl Fn(&SurveyEvent) -> bool,
+) -> Vec<Span> {
+    let wanted = events_within(times, events).into_iter().filter(|event| is_wanted(event));
+    wanted.map(|event| event.at.since_start() - times.start).collect()
 }
 
 /// Derives the failover time from the times of the `answers` while the leader is away. A sharded cluster answers some
 /// updates at once, but updates to the lost node's shards must wait for an election.
 fn failover(builder: &ScenarioBuilder<'_>, answers: &[Span]) -> Option<Span> {
     let timeout = builder.election_timeouts(1);
+    // An answer is prompt if it comes within two intervals between updates.
     let is_prompt = |number: u64| {
-        answers.get(number as usize).is_some_and(|time| *time < timeout * (number + 2) / UPDATES_PER_TIMEOUT)
+        let deadline = timeout * (number + 2) / UPDATES_PER_TIMEOUT;
+        answers.get(number as usize).is_some_and(|time| *time < deadline)
     };
-    let least = if (0..UPDATES_PER_TIMEOUT * (ABSENCE - 1)).all(is_prompt) { Span::ZERO } else { timeout };
+    let are_all_prompt = (0..UPDATES_PER_TIMEOUT * (ABSENCE_TIMEOUTS - 1)).all(is_prompt);
+    let least = if are_all_prompt { Span::ZERO } else { timeout };
     answers.first().map(|first| least.max(*first))
 }
 
@@ -102,15 +124,19 @@ fn plan<'a>(builder: &ScenarioBuilder<'a>, leader: Target) -> Plan<'a> {
     let half = timeout / 2;
     let schedule = Schedule::within(&builder.system.declaration, &[], ready_time(builder));
     let mut plan = Plan { schedule, triggers: Vec::new(), absence: Span::ZERO..Span::ZERO };
-    (0..UPDATES).for_each(|_| plan.schedule.write_cold_as(0, leader));
+    let client = 0;
+    for _ in 0..UPDATES {
+        plan.schedule.write_cold_as(client, leader);
+    }
     plan.watch(IoTrigger::Writes, timeout);
     for (position, command) in commands.iter().enumerate() {
         plan.schedule.act(Action::Operate { command: command.clone(), node: leader });
-        plan.schedule.write_as(0, leader);
+        plan.schedule.write_as(client, leader);
         plan.watch(IoTrigger::Command(position), half);
     }
+    // The leader is taken out in the first of these ways that the system supports.
     let endings = [Action::Kill(vec![leader]), Action::Crash(vec![leader]), Action::Stop(leader)];
-    let pause = Action::PauseFor { node: leader, duration: timeout * ABSENCE };
+    let pause = Action::PauseFor { node: leader, duration: timeout * ABSENCE_TIMEOUTS };
     let isolation = (1 < builder.scenario.cluster.nodes).then_some(Action::Isolate(leader));
     let mut faults = endings.iter().chain(&isolation).chain([&pause]);
     let Some(fault) = faults.find(|fault| builder.system.declaration.supports_action(fault)) else {
@@ -119,19 +145,21 @@ fn plan<'a>(builder: &ScenarioBuilder<'a>, leader: Target) -> Plan<'a> {
     plan.absence.start = plan.schedule.now;
     plan.schedule.act(fault.clone());
     let others = builder.survey.start.ranking[1..].iter().map(|node| Target::Node(*node));
-    for (number, node) in (0..(UPDATES_PER_TIMEOUT * ABSENCE) as u32).zip(others.clone().cycle()) {
+    for (number, node) in (0..(UPDATES_PER_TIMEOUT * ABSENCE_TIMEOUTS) as u32).zip(others.clone().cycle()) {
         plan.schedule.write_cold_as(number % STARTED_CLIENTS, node);
         plan.schedule.wait(timeout / UPDATES_PER_TIMEOUT);
     }
     plan.absence.end = plan.schedule.now;
     if endings.contains(fault) {
-        // After a compaction, the node needs more than the end of a log.
-        for (node, command) in others.flat_map(|node| commands.iter().map(move |it| (node, it.clone()))) {
-            plan.schedule.act(Action::Operate { command, node });
+        // A command may compact the log, so that the returning node will need more than the log's end.
+        for node in others {
+            for command in commands {
+                plan.schedule.act(Action::Operate { command: command.clone(), node });
+            }
         }
         plan.schedule.wait(half);
         plan.schedule.act(Action::Restart(vec![leader]));
-        plan.schedule.read_as(0, leader);
+        plan.schedule.read_as(client, leader);
         plan.watch(IoTrigger::Start, ready_time(builder).min(builder.election_timeouts(10)));
         if builder.system.declaration.supports_action(&Action::Stop(leader)) {
             plan.schedule.act(Action::Stop(leader));
@@ -142,6 +170,7 @@ fn plan<'a>(builder: &ScenarioBuilder<'a>, leader: Target) -> Plan<'a> {
 }
 
 impl Plan<'_> {
+    /// Lets `length` pass, and attributes the file operations of that time to `trigger`.
     fn watch(&mut self, trigger: IoTrigger, length: Span) {
         let start = self.schedule.now;
         self.schedule.wait(length);
@@ -150,13 +179,22 @@ impl Plan<'_> {
 }
 
 fn file_work(trigger: IoTrigger, node: u64, events: &[&SurveyEvent]) -> FileWork {
-    let points = Vec::from_iter(events.iter().filter_map(|event| match &event.kind {
-        SurveyEventKind::FilePoint(point, path) if event.node.get() == node => Some((*point, path.as_str())),
+    let points = file_points_of(node, events);
+    FileWork {
+        trigger,
+        operations: count_file_operations(&points, FileFault::Crash),
+        syncs: count_file_operations(&points, FileFault::FailSync),
+    }
+}
+
+/// The points of file operations that `node` reached among the `events`, each with its path.
+pub(super) fn file_points_of<'e>(node: u64, events: &[&'e SurveyEvent]) -> Vec<(CrashPoint, &'e str)> {
+    let own = events.iter().filter(|event| event.node.get() == node);
+    own.filter_map(|event| match &event.kind {
+        SurveyEventKind::FilePoint(point, path) => Some((*point, path.as_str())),
         _ => None,
-    }));
-    let [operations, syncs] =
-        [FileFault::Crash, FileFault::FailSync].map(|it| count_file_operations(&points, it));
-    FileWork { trigger, operations, syncs }
+    })
+    .collect()
 }
 
 #[cfg(test)]

@@ -44,11 +44,13 @@ impl<'a> Names<'a> {
         // values, so their words count as stable even if the other run lacks them.
         let statements = own.iter().filter(|it| it.is_decoded).flat_map(|it| words(&it.text));
         let keywords = statements.filter(|word| !word.iter().any(u8::is_ascii_digit));
-        let texts = other.iter().chain(idle).flat_map(|it| [&it.request, &it.previous]);
-        let beginnings = texts.flat_map(|data| words(data));
-        let seen =
-            other.iter().chain(idle).flat_map(|it| significant_words(it)).chain(beginnings).chain(keywords);
-        let mut names = Self { stable: seen.filter(is_name).collect(), forms: Vec::new() };
+        let mut seen = Vec::from_iter(keywords);
+        for exchange in other.iter().chain(idle) {
+            seen.extend(significant_words(exchange));
+            seen.extend(words(&exchange.request));
+            seen.extend(words(&exchange.previous));
+        }
+        let mut names = Self { stable: seen.into_iter().filter(is_name).collect(), forms: Vec::new() };
         let mut known = BTreeSet::new();
         for rival in own.iter().chain(idle) {
             let form = BTreeSet::from_iter(names.stable_words(rival));
@@ -77,15 +79,7 @@ impl<'a> Names<'a> {
         let mut rivals =
             Vec::from_iter(self.forms.iter().filter(|(it, _)| is_rival(it)).map(|(_, form)| form));
         rivals.retain(|form| first.iter().all(|word| form.contains(word)));
-        let mut further = Vec::new();
-        // Each round adds the earliest of the words that rule out the most rivals.
-        loop {
-            let remaining = |word: &&[u8]| rivals.iter().filter(|form| form.contains(word)).count();
-            let best = own.iter().copied().min_by_key(remaining);
-            let Some(word) = best.filter(|word| remaining(word) < rivals.len()) else { break };
-            rivals.retain(|form| form.contains(word));
-            further.push(word);
-        }
+        let further = distinguishing_words(&own, rivals);
         match exchange.is_decoded {
             true => Name { text: joined(&[first, further].concat()), ..Name::default() },
             false => Name { request: joined(&first), previous: joined(&previous), text: joined(&further) },
@@ -99,6 +93,18 @@ impl<'a> Names<'a> {
     fn first_words<'d>(&self, data: &'d [u8]) -> Vec<&'d [u8]> {
         let is_kept = |word: &&[u8]| self.stable.contains(word) && !word.iter().any(u8::is_ascii_digit);
         words(data).filter(is_kept).take(FIRST_WORDS_MAX).collect()
+    }
+}
+
+/// Chooses words of `own` that the `rivals` lack. Each round adds the earliest of the words that rule out the most rivals.
+fn distinguishing_words<'a>(own: &[&'a [u8]], mut rivals: Vec<&BTreeSet<&'a [u8]>>) -> Vec<&'a [u8]> {
+    let mut chosen = Vec::new();
+    loop {
+        let rivals_with = |word: &&[u8]| rivals.iter().filter(|form| form.contains(word)).count();
+        let best = own.iter().copied().min_by_key(rivals_with);
+        let Some(word) = best.filter(|word| rivals_with(word) < rivals.len()) else { return chosen };
+        rivals.retain(|form| form.contains(word));
+        chosen.push(word);
     }
 }
 

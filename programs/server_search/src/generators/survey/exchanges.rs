@@ -54,8 +54,13 @@ pub(super) fn list_exchanges(
     ready: &mut ReadySuite,
     start_events: &[SurveyEvent],
 ) {
-    let drivers = ready.drivers.iter().enumerate().filter(|(_, (_, pace))| !pace.packets.is_empty());
-    for (driver, (command, pace)) in drivers.filter(|_| builder.system.declaration.has_services()) {
+    if !builder.system.declaration.has_services() {
+        return;
+    }
+    for (driver, (command, pace)) in ready.drivers.iter().enumerate() {
+        if pace.packets.is_empty() {
+            continue;
+        }
         let length = pace.length.unwrap_or(builder.election_timeouts(1));
         let watch = match command.kind {
             TestKind::Suite => watch_suite(builder, surveyor, ready.end, start_events),
@@ -94,8 +99,9 @@ fn watch_driver(
         let own = if command.kind == TestKind::SingletonDriver { first..end } else { second..end };
         let watch =
             Watch { events: surveyor.run(&scenario).events, own, other: first..second, idle: begin..first };
-        let is_idle = !is_busy(&between(&watch.events, watch.idle.clone()), &between(&watch.events, end..));
-        if is_idle || builder.election_timeouts(FOLLOWED_TIMEOUTS) <= pause {
+        let before_driver = between(&watch.events, watch.idle.clone());
+        let after_pause = between(&watch.events, end..);
+        if !is_busy(&before_driver, &after_pause) || builder.election_timeouts(FOLLOWED_TIMEOUTS) <= pause {
             return watch;
         }
         pause = quiet.max(pause * 4).min(builder.election_timeouts(FOLLOWED_TIMEOUTS));
@@ -123,20 +129,22 @@ fn watch_suite(
         Watch { events, own: second..end, other: first..second, idle: end..end + quiet }
     };
     let watch = watch_for(1, QUIET_TIMEOUTS);
-    match is_busy(&between(&watch.events, ..first), &between(&watch.events, watch.idle.clone())) {
-        true => watch_for(SUITE_WORKER_TIMEOUTS, SUITE_WORKER_TIMEOUTS),
-        false => watch,
+    let before_suite = between(&watch.events, ..first);
+    let after_suite = between(&watch.events, watch.idle.clone());
+    if is_busy(&before_suite, &after_suite) {
+        watch_for(SUITE_WORKER_TIMEOUTS, SUITE_WORKER_TIMEOUTS)
+    } else {
+        watch
     }
 }
 
 /// Whether the `later` exchanges include one that the services do not make while they are `idle`.
 fn is_busy(idle: &[&Exchange], later: &[&Exchange]) -> bool {
-    // A word that only one exchange contains is probably a random id.
+    // Exchanges are compared without the words that only one of them contains, which are probably random ids.
     let mut counts = BTreeMap::<&[u8], u32>::new();
-    idle.iter()
-        .chain(later)
-        .flat_map(|it| names_in(it))
-        .for_each(|word| *counts.entry(word).or_default() += 1);
+    for word in idle.iter().chain(later).flat_map(|exchange| names_in(exchange)) {
+        *counts.entry(word).or_default() += 1;
+    }
     let form = |exchange: &Exchange| {
         let names = names_in(exchange).into_iter().filter(|word| 1 < counts[word]);
         (exchange.callee, Vec::from_iter(names.map(<[u8]>::to_vec)))
@@ -172,27 +180,36 @@ fn points_of(builder: &ScenarioBuilder<'_>, driver: usize, watch: &Watch) -> (Ve
     let [own, other, idle] =
         [&watch.own, &watch.other, &watch.idle].map(|times| between(&watch.events, times.clone()));
     let names = Names::new(&own, &other, &idle);
-    let reply_bytes = |it: &Exchange| it.replied.map_or(0, |(_, bytes)| bytes as u32);
     let mut listed = Vec::<(&Exchange, ExchangePoint)>::new();
     let mut unlisted = 0;
     for (position, exchange) in own.iter().enumerate() {
         let [callers, callees] =
             [exchange.caller, exchange.callee].map(|node| builder.service_of(Target::from(node)));
-        let is_rival =
-            |it: &Exchange| callers.contains(&it.caller.into()) && callees.contains(&it.callee.into());
+        let earlier = &own[..position];
+        let later = &own[position + 1..];
+        let has_same_services = |other: &Exchange| {
+            callers.contains(&other.caller.into()) && callees.contains(&other.callee.into())
+        };
         // What a pooled connection carried before the driver began is a coincidence, so it can't be part of a name.
-        let follows_own = own[..position].iter().any(|it| it.request == exchange.previous);
-        let name = names.of(exchange, if follows_own { &exchange.previous } else { &[] }, is_rival);
-        let is_alike = |it: &&&Exchange| is_rival(it) && name.matches(it);
-        // Without words, as with TLS, only their order tells exchanges apart.
+        let follows_own = earlier.iter().any(|other| other.request == exchange.previous);
+        let name = names.of(exchange, if follows_own { &exchange.previous } else { &[] }, has_same_services);
+        let is_alike = |other: &Exchange| has_same_services(other) && name.matches(other);
+
+        // A call that is also made while idle is a poll, and counts only with a reply that is longer than all idle ones.
+        // That doesn't apply without words, as with TLS, where only their order tells exchanges apart.
         let longest_idle_reply =
-            idle.iter().filter(is_alike).map(|it| reply_bytes(it)).max().filter(|_| !name.is_empty());
-        let min_reply_bytes = longest_idle_reply.map(|bytes| bytes + 1);
-        let is_long = |it: &Exchange| min_reply_bytes.unwrap_or(0) <= reply_bytes(it);
-        if !is_long(exchange) {
+            idle.iter().filter(|other| is_alike(other)).map(|other| reply_bytes(other)).max();
+        let min_reply_bytes = if name.is_empty() { None } else { longest_idle_reply.map(|bytes| bytes + 1) };
+        let has_long_reply = |other: &Exchange| min_reply_bytes.unwrap_or(0) <= reply_bytes(other);
+        if !has_long_reply(exchange) {
             continue;
         }
-        let nth = own[..=position].iter().filter(is_alike).filter(|it| is_long(it)).count() as u32;
+        let nth =
+            own[..=position].iter().filter(|other| is_alike(other) && has_long_reply(other)).count() as u32;
+        let depth = listed
+            .iter()
+            .filter(|(other, point)| point.urgency == Urgency::Write && kind_of(other) == kind_of(exchange))
+            .count();
         let Name { request, previous, text } = name;
         let mut point = ExchangePoint {
             driver,
@@ -207,12 +224,9 @@ fn points_of(builder: &ScenarioBuilder<'_>, driver: usize, watch: &Watch) -> (Ve
             is_background_work: exchange.cause.is_none(),
             delay: time_of(exchange) - watch.own.start,
             urgency: urgency_of(exchange, &own),
-            follows_write: own[..position].iter().any(|it| is_write_for_same_request(it, exchange)),
-            precedes_write: own[position + 1..].iter().any(|it| is_write_for_same_request(it, exchange)),
-            depth: listed
-                .iter()
-                .filter(|(it, point)| point.urgency == Urgency::Write && kind_of(it) == kind_of(exchange))
-                .count(),
+            follows_write: earlier.iter().any(|other| is_write_for_same_request(other, exchange)),
+            precedes_write: later.iter().any(|other| is_write_for_same_request(other, exchange)),
+            depth,
         };
         match novelty(builder, exchange, &point, &listed) {
             Novelty::New => listed.push((exchange, point)),
@@ -224,6 +238,10 @@ fn points_of(builder: &ScenarioBuilder<'_>, driver: usize, watch: &Watch) -> (Ve
         }
     }
     (listed.into_iter().map(|(_, point)| point).collect(), unlisted)
+}
+
+fn reply_bytes(exchange: &Exchange) -> u32 {
+    exchange.replied.map_or(0, |(_, bytes)| bytes as u32)
 }
 
 /// One point for each call that the services still make once the work of a driver is done.
@@ -277,12 +295,14 @@ fn novelty(
     if point.request.is_empty() && point.text.is_empty() {
         return Novelty::New;
     }
-    let is_same = |(other, it): &&(&Exchange, ExchangePoint)| {
-        it.is_same_call(point) && kind_of(other) == kind_of(exchange)
-    };
-    let same = Vec::from_iter(listed.iter().filter(is_same).map(|(it, _)| cause_of(it)));
-    let calls = same.iter().filter(|cause| **cause == cause_of(exchange)).count();
-    let other_requests = BTreeSet::from_iter(same.iter().filter(|cause| **cause != cause_of(exchange))).len();
+    let similar = listed.iter().filter(|(other, other_point)| {
+        other_point.is_same_call(point) && kind_of(other) == kind_of(exchange)
+    });
+    let own_cause = cause_of(exchange);
+    let causes = Vec::from_iter(similar.map(|(other, _)| cause_of(other)));
+    // How often this very request has already made the call, and how many other requests have made it.
+    let calls = causes.iter().filter(|cause| **cause == own_cause).count();
+    let other_requests = BTreeSet::from_iter(causes.iter().filter(|cause| **cause != own_cause)).len();
     // A test's own requests have no cause, and each is a repetition of the first.
     let calls_max =
         if builder.has_test_commands_at(point.callers[0]) { REQUESTS_MAX } else { REPETITIONS_MAX as usize };
@@ -312,6 +332,7 @@ fn is_write_for_same_request(other: &Exchange, exchange: &Exchange) -> bool {
     other.effect == Effect::Write && other.cause.is_some() && cause_of(other) == cause_of(exchange)
 }
 
+/// The id of the request that the caller is handling when it makes this exchange.
 fn cause_of(exchange: &Exchange) -> Option<u64> {
     exchange.cause.as_ref().map(|cause| cause.exchange)
 }

@@ -5,7 +5,6 @@
 use crate::generators::parts::ScenarioBuilder;
 use crate::generators::parts::survey_results::{ExchangePoint, FirstStart, Moment};
 use seaworthy_core::types::NodeId;
-use seaworthy_engine::base::collections::shared_sort::SharedSort;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::exchange::{Effect, Exchange, words};
 use seaworthy_engine::scenarios::model::{CrashPoint, FileFault};
@@ -43,7 +42,7 @@ pub(super) fn moments_of_driver(
     for node in storing_nodes(events.iter().copied()) {
         let own = events.iter().copied().filter(|it| it.node == node);
         let in_memory = gaps_before_writes(builder, node, &events).into_iter().map(|at| (None, at));
-        let at_files = around_writes(own).concat().into_iter().map(|(nth, at)| (Some(nth), at));
+        let at_files = around_writes(own).ends_first().into_iter().map(|(nth, at)| (Some(nth), at));
         moments.extend(in_memory.chain(at_files).map(|(file_operation, at)| Moment {
             driver,
             nodes: builder.service_of(node.into()),
@@ -57,9 +56,10 @@ pub(super) fn moments_of_driver(
 /// Lists the writes among a start's `events` that come before its first test. The latest writes come first, because the
 /// newest migration is the only one that has not run in production yet.
 pub(super) fn first_start(builder: &ScenarioBuilder<'_>, events: &[SurveyEvent]) -> FirstStart {
-    let setup = &events[..events.iter().position(|it| it.kind == SurveyEventKind::TestBegan).unwrap_or(0)];
-    let exchanges = Vec::from_iter(setup.iter().filter_map(exchange_in).filter(|it| it.is_decoded));
+    let first_test = events.iter().position(|event| event.kind == SurveyEventKind::TestBegan);
+    let setup = &events[..first_test.unwrap_or(0)];
     let mut start = FirstStart {
+        exchanges: migration_statements(builder, setup),
         length: setup.last().map_or(Span::ZERO, |it| it.at.since_start()),
         ..FirstStart::default()
     };
@@ -69,40 +69,56 @@ pub(super) fn first_start(builder: &ScenarioBuilder<'_>, events: &[SurveyEvent])
     for node in storing_nodes(setup).into_iter().filter(|node| !is_database(*node)) {
         let installed = setup.iter().rposition(|it| it.node == node && it.kind == SurveyEventKind::Installed);
         let own = setup[installed.unwrap_or(0)..].iter().filter(|it| it.node == node);
-        start.moments.extend(latest_first(around_writes(own)).into_iter().map(|(nth, delay)| Moment {
+        start.moments.extend(around_writes(own).latest_first().into_iter().map(|(nth, delay)| Moment {
             driver: 0,
             nodes: vec![node.into()],
             file_operation: Some(nth),
             delay,
         }));
     }
-    let is_migration = |it: &Exchange| {
-        let verb = String::from_utf8_lossy(words(&it.text).next().unwrap_or_default()).into_owned();
-        it.effect == Effect::Write || is_among(&verb, MIGRATION_VERBS)
-    };
-    let mut repetitions = BTreeMap::<String, usize>::new();
+    start
+}
+
+/// The statements among the events of a `setup` that change data or a schema, latest first.
+fn migration_statements(builder: &ScenarioBuilder<'_>, setup: &[SurveyEvent]) -> Vec<ExchangePoint> {
+    let exchanges =
+        Vec::from_iter(setup.iter().filter_map(exchange_in).filter(|exchange| exchange.is_decoded));
+    let mut occurrences = BTreeMap::<String, usize>::new();
     let mut statements = Vec::new();
-    for (position, exchange) in exchanges.iter().enumerate().rev().filter(|(_, it)| is_migration(it)) {
-        let name = Vec::from_iter(words(&exchange.text).take(NAME_WORDS)).join(&b' ');
-        let text = String::from_utf8_lossy(&name).into_owned();
-        let count = repetitions.entry(text.clone()).or_default();
+    let mut repetitions = Vec::new();
+    for (position, exchange) in exchanges.iter().enumerate().rev() {
+        if !is_migration(exchange) {
+            continue;
+        }
+        let first_words = Vec::from_iter(words(&exchange.text).take(NAME_WORDS)).join(&b' ');
+        let text = String::from_utf8_lossy(&first_words).into_owned();
+        let count = occurrences.entry(text.clone()).or_default();
         *count += 1;
-        statements.push((EARLY_REPETITIONS < *count, position, text));
+        if *count <= EARLY_REPETITIONS {
+            statements.push((position, text));
+        } else {
+            repetitions.push((position, text));
+        }
     }
-    statements.sort_shared_by_key(|(is_repetition, ..)| *is_repetition);
-    for (_, position, text) in statements.into_iter().take(STATEMENTS_MAX) {
+    let mut points = Vec::new();
+    for (position, text) in statements.into_iter().chain(repetitions).take(STATEMENTS_MAX) {
         let exchange = exchanges[position];
-        let is_alike = |it: &&&Exchange| it.caller == exchange.caller && it.has_words("", "", &text);
-        start.exchanges.push(ExchangePoint {
+        let is_alike = |other: &Exchange| other.caller == exchange.caller && other.has_words("", "", &text);
+        points.push(ExchangePoint {
             callers: builder.service_of(exchange.caller.into()),
             callees: builder.service_of(exchange.callee.into()),
-            nth: exchanges[..=position].iter().filter(is_alike).count() as u32,
+            nth: exchanges[..=position].iter().filter(|other| is_alike(other)).count() as u32,
             text,
             has_reply: true,
             ..ExchangePoint::default()
         });
     }
-    start
+    points
+}
+
+fn is_migration(exchange: &Exchange) -> bool {
+    let verb = String::from_utf8_lossy(words(&exchange.text).next().unwrap_or_default());
+    exchange.effect == Effect::Write || is_among(&verb, MIGRATION_VERBS)
 }
 
 fn exchange_in(event: &SurveyEvent) -> Option<&Exchange> {
@@ -120,15 +136,29 @@ fn storing_nodes<'a>(events: impl IntoIterator<Item = &'a SurveyEvent>) -> BTree
 /// The number by which a `file_fault` finds a file operation, and its time.
 type FileOperation = (u32, Span);
 
-/// Orders the result of `around_writes`, latest first. The end of the last write comes after all others, because a kill
-/// there leaves nothing half done.
-fn latest_first([ends, last_end, beginnings]: [Vec<FileOperation>; 3]) -> Vec<FileOperation> {
-    ends.into_iter().rev().chain(beginnings.into_iter().rev()).chain(last_end).collect()
+/// The file operations at which the writes of one node begin and end.
+struct AroundWrites {
+    /// The ends of all writes but the last.
+    ends: Vec<FileOperation>,
+    /// The end of the last write, unless no fault can hit it.
+    last_end: Vec<FileOperation>,
+    beginnings: Vec<FileOperation>,
 }
 
-/// Returns three lists for one node: the ends of all its writes but the last, the end of the last write, and the
-/// beginnings of all writes.
-fn around_writes<'a>(events: impl Iterator<Item = &'a SurveyEvent>) -> [Vec<FileOperation>; 3] {
+impl AroundWrites {
+    fn ends_first(self) -> Vec<FileOperation> {
+        [self.ends, self.last_end, self.beginnings].concat()
+    }
+
+    /// The end of the last write comes after all others, because a kill there leaves nothing half done.
+    fn latest_first(self) -> Vec<FileOperation> {
+        self.ends.into_iter().rev().chain(self.beginnings.into_iter().rev()).chain(self.last_end).collect()
+    }
+}
+
+/// Finds the writes among the `events` of one node.
+fn around_writes<'a>(events: impl Iterator<Item = &'a SurveyEvent>) -> AroundWrites {
+    // This countdown never fires. It only numbers the operations as a `file_fault` would.
     let mut countdown = Countdown::new(FileFault::Kill, u32::MAX, true);
     let mut ends = Vec::new();
     let mut beginnings = Vec::new();
@@ -150,30 +180,36 @@ fn around_writes<'a>(events: impl Iterator<Item = &'a SurveyEvent>) -> [Vec<File
             _ => {}
         }
     }
-    // A write without a sync ends where the next one begins, and the last one may have no point after it.
+    let mut last_end = Vec::from_iter(ends.pop());
+    // Drop duplicates, since a write without a sync ends where the next one begins. Also drop numbers beyond the count,
+    // since the last write may have no point after it.
     let mut known = BTreeSet::new();
-    let last_end = Vec::from_iter(ends.pop());
-    [ends, last_end, beginnings].map(|mut operations| {
+    for operations in [&mut ends, &mut last_end, &mut beginnings] {
         operations.retain(|(nth, _)| *nth <= countdown.count && known.insert(*nth));
-        operations
-    })
+    }
+    AroundWrites { ends, last_end, beginnings }
 }
 
 /// The middle of each pause between a node's answer to a test's write and the node's own next write.
 fn gaps_before_writes(builder: &ScenarioBuilder<'_>, node: NodeId, events: &[&SurveyEvent]) -> Vec<Span> {
-    let is_accepted = |it: &&Exchange| {
-        it.callee == node
-            && it.effect == Effect::Write
-            && builder.has_test_commands_at(Target::from(it.caller))
+    let is_write_by_test = |exchange: &&Exchange| {
+        exchange.callee == node
+            && exchange.effect == Effect::Write
+            && builder.has_test_commands_at(Target::from(exchange.caller))
     };
-    let answers =
-        events.iter().filter_map(|it| exchange_in(it)).filter(is_accepted).filter_map(|it| it.replied);
-    let middle = |(answered_at, _)| {
-        let write = events.iter().find(|it| it.node == node && answered_at < it.at && is_write(it))?;
+    let test_writes =
+        Vec::from_iter(events.iter().filter_map(|event| exchange_in(event)).filter(is_write_by_test));
+    let mut middles = Vec::new();
+    for (answered_at, _) in test_writes.iter().filter_map(|exchange| exchange.replied) {
+        let next_write =
+            events.iter().find(|event| event.node == node && answered_at < event.at && is_write(event));
+        let Some(write) = next_write else { continue };
         let gap = write.at - answered_at;
-        let is_for_request = |it: &Exchange| is_accepted(&it) && (answered_at..=write.at).contains(&it.at);
-        let is_deferred = !events.iter().filter_map(|it| exchange_in(it)).any(is_for_request);
-        (GAP_MIN <= gap && is_deferred).then(|| (answered_at + gap / 2).since_start())
-    };
-    answers.filter_map(middle).collect()
+        // If another request arrived meanwhile, the write probably belongs to that one.
+        let has_later_request = test_writes.iter().any(|other| (answered_at..=write.at).contains(&other.at));
+        if GAP_MIN <= gap && !has_later_request {
+            middles.push((answered_at + gap / 2).since_start());
+        }
+    }
+    middles
 }

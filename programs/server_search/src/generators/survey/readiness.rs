@@ -5,7 +5,7 @@
 
 use super::start::{stages, start_until};
 use crate::generators::parts::survey_results::ReadyCluster;
-use crate::generators::parts::{START, ScenarioBuilder};
+use crate::generators::parts::{START_TIMEOUTS, ScenarioBuilder};
 use crate::scenarios::suite::shows_suite;
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::collections::shared_sort::SharedSort;
@@ -35,17 +35,14 @@ pub(super) fn await_readiness(builder: &ScenarioBuilder<'_>, surveyor: &Surveyor
         let signs = signs_of_readiness(builder, &start.events);
         let last = signs.iter().flatten().max().map_or(Span::ZERO, |time| time.since_start());
         let settled = Span(last.0 + builder.election_timeouts(1).0 / 4);
-        let shows_readiness = builder.system.marks.contains(&READY);
-        let has_begun = |it: &SurveyEvent| {
-            if shows_readiness { it.kind == SurveyEventKind::Ready } else { is_socket_call(it) }
-        };
-        let may_be_ready = start.events.iter().any(|it| matches!(it.kind, SurveyEventKind::Answer { .. }))
-            && node_ids(builder).all(|node| start.events.iter().any(|it| it.node == node && has_begun(it)));
         // How long the start must have run before the survey can conclude.
-        let enough = match signs.contains(&None) {
-            false => settled,
-            true if may_be_ready => Span(last.0 + last.max(builder.election_timeouts(STANDBY_TIMEOUTS)).0),
-            true => TIME_MAX.max(builder.election_timeouts(TIMEOUTS_MAX)),
+        let enough = if !signs.contains(&None) {
+            settled
+        } else if may_be_ready(builder, &start.events) {
+            // The missing signs may be those of standbys, so they are awaited only for a while.
+            Span(last.0 + last.max(builder.election_timeouts(STANDBY_TIMEOUTS)).0)
+        } else {
+            TIME_MAX.max(builder.election_timeouts(TIMEOUTS_MAX))
         };
         if enough <= until {
             let ready = stages(builder).find(|end| settled <= *end).expect("the stages never end");
@@ -53,6 +50,16 @@ pub(super) fn await_readiness(builder: &ScenarioBuilder<'_>, surveyor: &Surveyor
         }
     }
     unreachable!("the stages never end")
+}
+
+/// Whether some node has answered, and every node has come up.
+fn may_be_ready(builder: &ScenarioBuilder<'_>, events: &[SurveyEvent]) -> bool {
+    let shows_readiness = builder.system.marks.contains(&READY);
+    let shows_node_up = |event: &SurveyEvent| {
+        if shows_readiness { event.kind == SurveyEventKind::Ready } else { is_socket_call(event) }
+    };
+    let is_up = |node| events.iter().any(|event| event.node == node && shows_node_up(event));
+    events.iter().any(is_answer) && node_ids(builder).all(is_up)
 }
 
 fn node_ids(builder: &ScenarioBuilder<'_>) -> impl Iterator<Item = NodeId> {
@@ -70,20 +77,22 @@ fn signs_of_readiness(builder: &ScenarioBuilder<'_>, events: &[SurveyEvent]) -> 
         if shows_readiness {
             signs.push(first(&|it| it.node == node && it.kind == SurveyEventKind::Ready));
         }
-        let is_checked = deployment.checks_readiness || shows_readiness && system.roles.0.is_empty();
+        let is_checked = deployment.checks_readiness || (shows_readiness && system.roles.0.is_empty());
         if is_checked || deployment.is_job || !system.has_clients {
             continue;
         }
-        signs.push(first(&|it| it.kind == SurveyEventKind::Answer { is_update: true }));
+        signs.push(first(&is_answer_to_update));
         signs.push(first(&|it| it.node == node && is_socket_call(it)));
-        if builder.system.declaration.roles.has_clients_at(node) {
-            signs.push(first(&|it| it.node == node && matches!(it.kind, SurveyEventKind::Answer { .. })));
+        if system.roles.has_clients_at(node) {
+            signs.push(first(&|it| it.node == node && is_answer(it)));
         }
-        // A node may answer alone before it joins the others.
+        // Also wait for a packet between nodes, because a node may answer alone before it joins the others.
         if 1 < builder.scenario.cluster.nodes {
-            signs.push(first(
-                &|it| matches!(it.kind, SurveyEventKind::PacketTo(to) if to == node || it.node == node),
-            ));
+            let is_own_packet = |event: &SurveyEvent| match event.kind {
+                SurveyEventKind::PacketTo(to) => to == node || event.node == node,
+                _ => false,
+            };
+            signs.push(first(&is_own_packet));
         }
     }
     signs
@@ -91,40 +100,22 @@ fn signs_of_readiness(builder: &ScenarioBuilder<'_>, events: &[SurveyEvent]) -> 
 
 /// Describes the cluster as it is at the time `ready`.
 fn cluster_at(builder: &ScenarioBuilder<'_>, ready: Span, events: &[SurveyEvent]) -> ReadyCluster {
-    let until = |time: Span| events.partition_point(|it| it.at.since_start() <= time);
-    let so_far = &events[..until(ready)];
-    let recent = &events[until(ready / 2)..until(ready)];
-    let packets = |one: NodeId, other: Option<NodeId>| {
-        let is_link =
-            |ends: [NodeId; 2]| ends.contains(&one) && other.is_none_or(|other| ends.contains(&other));
-        recent
-            .iter()
-            .filter(|it| matches!(it.kind, SurveyEventKind::PacketTo(to) if is_link([it.node, to])))
-            .count()
-    };
-    let leads = |node| {
-        let last = so_far.iter().rfind(|it| it.node == node && matches!(it.kind, SurveyEventKind::Leads(_)));
-        last.is_some_and(|it| it.kind == SurveyEventKind::Leads(true))
-    };
-    let updates = |node| {
-        recent.iter().any(|it| it.node == node && it.kind == SurveyEventKind::Answer { is_update: true })
-    };
-    let answers =
-        |node| so_far.iter().any(|it| it.node == node && matches!(it.kind, SurveyEventKind::Answer { .. }));
-    let takes_all_updates = |node| node_ids(builder).all(|other| updates(other) == (other == node));
-    // The leader is the node that says so, or else the busiest one, or else the only one that takes updates.
-    let leader_rank = |node: &NodeId| Reverse((leads(*node), packets(*node, None), takes_all_updates(*node)));
-    let leader = node_ids(builder).min_by_key(leader_rank).expect("a cluster has a node");
+    let count_until = |time: Span| events.partition_point(|event| event.at.since_start() <= time);
+    let so_far = &events[..count_until(ready)];
+    let recent = &events[count_until(ready / 2)..count_until(ready)];
+    let leader = probable_leader(builder, so_far, recent);
     let mut ranking = Vec::from_iter(node_ids(builder));
-    ranking.sort_shared_by_key(|node| (*node != leader, Reverse(packets(*node, Some(leader)))));
+    ranking
+        .sort_shared_by_key(|node| (*node != leader, Reverse(packets_involving(&[*node, leader], recent))));
+    let answers = |node| so_far.iter().any(|event| event.node == node && is_answer(event));
     let lacks = |is_wanted: fn(&SurveyEventKind) -> bool| !events.iter().any(|it| is_wanted(&it.kind));
     ReadyCluster {
-        delay: ready - builder.election_timeouts(START),
+        delay: ready - builder.election_timeouts(START_TIMEOUTS),
         age: Span::ZERO,
         ranking: ranking.into_iter().map(NodeId::get).collect(),
         shows_suite: events.iter().any(shows_suite),
         suite: None,
-        has_leader: leads(leader),
+        has_leader: says_it_leads(leader, so_far),
         do_all_answer: node_ids(builder)
             .filter(|node| builder.system.declaration.roles.has_clients_at(*node))
             .all(answers),
@@ -132,6 +123,40 @@ fn cluster_at(builder: &ScenarioBuilder<'_>, ready: Span, events: &[SurveyEvent]
         lacks_datagrams: lacks(|kind| *kind == SurveyEventKind::SocketCall { is_datagram: true }),
         lacks_syncs: lacks(|kind| matches!(kind, SurveyEventKind::FilePoint(CrashPoint::BeforeSync, _))),
     }
+}
+
+/// The node that says that it leads, or else the busiest one, or else the only one that takes updates.
+fn probable_leader(builder: &ScenarioBuilder<'_>, so_far: &[SurveyEvent], recent: &[SurveyEvent]) -> NodeId {
+    let takes_updates = |node| recent.iter().any(|event| event.node == node && is_answer_to_update(event));
+    let takes_all_updates = |node| node_ids(builder).all(|other| takes_updates(other) == (other == node));
+    let rank = |node: &NodeId| {
+        Reverse((says_it_leads(*node, so_far), packets_involving(&[*node], recent), takes_all_updates(*node)))
+    };
+    node_ids(builder).min_by_key(rank).expect("a cluster has a node")
+}
+
+/// Whether the last word of `node` on its role was that it leads.
+fn says_it_leads(node: NodeId, events: &[SurveyEvent]) -> bool {
+    let last =
+        events.iter().rfind(|event| event.node == node && matches!(event.kind, SurveyEventKind::Leads(_)));
+    last.is_some_and(|event| event.kind == SurveyEventKind::Leads(true))
+}
+
+/// Counts the packets that have each of the `nodes` as their sender or receiver.
+fn packets_involving(nodes: &[NodeId], events: &[SurveyEvent]) -> usize {
+    let involves_nodes = |event: &&SurveyEvent| match event.kind {
+        SurveyEventKind::PacketTo(to) => nodes.iter().all(|node| [event.node, to].contains(node)),
+        _ => false,
+    };
+    events.iter().filter(involves_nodes).count()
+}
+
+pub(super) fn is_answer(event: &SurveyEvent) -> bool {
+    matches!(event.kind, SurveyEventKind::Answer { .. })
+}
+
+pub(super) fn is_answer_to_update(event: &SurveyEvent) -> bool {
+    event.kind == SurveyEventKind::Answer { is_update: true }
 }
 
 pub(super) fn is_socket_call(event: &SurveyEvent) -> bool {

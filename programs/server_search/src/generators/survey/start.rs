@@ -1,7 +1,7 @@
 //! Builds the scenario of a start, from which the runs of a survey and of a sweep continue.
 
 use crate::generators::parts::load::STARTED_CLIENTS;
-use crate::generators::parts::{START, ScenarioBuilder};
+use crate::generators::parts::{START_TIMEOUTS, ScenarioBuilder};
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::Scenario;
@@ -14,7 +14,8 @@ use seaworthy_shared_types::TestKind;
 /// The time at which the start is over, including its setup and any idle time.
 pub(crate) fn ready_time(builder: &ScenarioBuilder<'_>) -> Span {
     let start = &builder.survey.start;
-    start.suite.as_ref().map_or(builder.election_timeouts(START) + start.delay, |suite| suite.end) + start.age
+    start.suite.as_ref().map_or(builder.election_timeouts(START_TIMEOUTS) + start.delay, |suite| suite.end)
+        + start.age
 }
 
 /// The start alone, without faults or checks. A few clients read from each node once per stage, which also starts their
@@ -22,13 +23,15 @@ pub(crate) fn ready_time(builder: &ScenarioBuilder<'_>) -> Span {
 pub(crate) fn start_until(builder: &ScenarioBuilder<'_>, until: Span) -> Scenario {
     let mut load = Schedule::new(&builder.system.declaration);
     let nodes = builder.scenario.cluster.nodes;
-    let first = builder.survey.start.suite.as_ref().map_or(&[][..], |ready| &ready.first);
+    let first_commands = builder.survey.start.suite.as_ref().map_or(&[][..], |ready| &ready.first);
     for (stage, end) in stages(builder).take_while(|end| *end <= until).enumerate() {
         load.now = end - builder.election_timeouts(1);
-        if Span::ZERO < builder.survey.start.age && ready_time(builder) - builder.survey.start.age < load.now
-        {
+        let age = builder.survey.start.age;
+        let is_growing_old = Span::ZERO < age && ready_time(builder) - age < load.now;
+        let is_before_tests = first_commands.first().is_none_or(|command| load.now <= command.at);
+        if is_growing_old {
             add_light_load(builder, &mut load, stage);
-        } else if first.first().is_none_or(|first| load.now <= first.at) {
+        } else if is_before_tests {
             for number in 0..STARTED_CLIENTS.max(nodes as u32) {
                 load.read_as(number % STARTED_CLIENTS, Target::Node(u64::from(number) % nodes + 1));
             }
@@ -58,8 +61,9 @@ pub(crate) fn start_until(builder: &ScenarioBuilder<'_>, until: Span) -> Scenari
         workloads => RandomOperations::fill_start(&mut start.timeline, workloads, builder.seed),
     }
     start.setup = builder.survey.start.suite.as_ref().map(|ready| ready.suite.setup);
-    let place = start.timeline.partition_point(|event| first.iter().all(|first| event.at <= first.at));
-    start.timeline.splice(place..place, first.iter().cloned());
+    let place =
+        start.timeline.partition_point(|event| first_commands.iter().all(|command| event.at <= command.at));
+    start.timeline.splice(place..place, first_commands.iter().cloned());
     start
 }
 
@@ -78,15 +82,17 @@ fn add_light_load(builder: &ScenarioBuilder<'_>, load: &mut Schedule<'_>, stage:
     }
     let drivers = builder.survey.start.suite.as_ref().map_or(&[][..], |ready| &ready.drivers);
     // A singleton must be the only driver of its run, and an ordinary suite is too heavy.
-    if drivers.iter().all(|(it, _)| ![TestKind::SingletonDriver, TestKind::Suite].contains(&it.kind))
-        && let Some((driver, _)) = drivers.iter().filter(|(_, pace)| pace.length.is_some()).cycle().nth(stage)
-    {
+    let are_all_light = drivers
+        .iter()
+        .all(|(command, _)| ![TestKind::SingletonDriver, TestKind::Suite].contains(&command.kind));
+    let finishing = drivers.iter().filter(|(_, pace)| pace.length.is_some());
+    if are_all_light && let Some((driver, _)) = finishing.cycle().nth(stage) {
         load.act(driver.start(load.now, None).action);
     }
 }
 
 /// The times at which a start can end.
 pub(super) fn stages(builder: &ScenarioBuilder<'_>) -> impl Iterator<Item = Span> {
-    std::iter::successors(Some(START), |count| Some(count + count.div_ceil(3)))
+    std::iter::successors(Some(START_TIMEOUTS), |count| Some(count + count.div_ceil(3)))
         .map(|count| builder.election_timeouts(count))
 }

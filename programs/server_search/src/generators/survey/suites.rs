@@ -5,7 +5,7 @@ use super::exchanges::list_exchanges;
 use super::moments::first_start;
 use super::start::{ready_time, start_until};
 use crate::generators::parts::survey_results::{FirstStart, Pace, ReadySuite};
-use crate::generators::parts::{START, ScenarioBuilder};
+use crate::generators::parts::{START_TIMEOUTS, ScenarioBuilder};
 use crate::scenarios::main_process::periods_of_work;
 use crate::scenarios::suite::{Suite, SuiteScenarios, TIME_MAX, TestCommand};
 use seaworthy_engine::base::time::Span;
@@ -22,7 +22,7 @@ const FIRST_TIME_MAX: Span = Span::seconds(600);
 pub(crate) const WATCHED_TIMEOUTS: u64 = 5;
 
 /// How many commands start together, so that they compete.
-pub(crate) const BURST: usize = 3;
+pub(crate) const BURST_SIZE: usize = 3;
 
 /// The ways in which a run can begin. Each is a template, with one of its `first_` commands if it has any.
 pub(crate) fn openings(suite: &Suite) -> Vec<(&str, Option<&TestCommand>)> {
@@ -30,7 +30,9 @@ pub(crate) fn openings(suite: &Suite) -> Vec<(&str, Option<&TestCommand>)> {
     let can_begin = |template: &&str| !suite.select(template, |kind| !kind.is_last()).is_empty();
     for template in suite.templates().into_iter().filter(can_begin) {
         let firsts = suite.select(template, |kind| kind == TestKind::First);
-        openings.extend(firsts.is_empty().then_some((template, None)));
+        if firsts.is_empty() {
+            openings.push((template, None));
+        }
         openings.extend(firsts.into_iter().map(|first| (template, Some(first))));
     }
     openings
@@ -82,26 +84,27 @@ pub(super) fn survey_suite(builder: &mut ScenarioBuilder<'_>, surveyor: &Surveyo
     builder.survey.start.suite = Some(ready.clone());
     list_exchanges(builder, surveyor, &mut ready, &events);
     ready.first_start = first_start(builder, &events);
-    // Drivers begin before the first fault.
-    let faults_begin = ready.end + builder.election_timeouts(has_load.into());
-    builder.survey.start.delay = faults_begin - builder.election_timeouts(START);
+    // If there are drivers, they get one election timeout to begin before the first fault.
+    let head_start = if has_load { builder.election_timeouts(1) } else { Span::ZERO };
+    let faults_begin = ready.end + head_start;
+    builder.survey.start.delay = faults_begin - builder.election_timeouts(START_TIMEOUTS);
     builder.survey.start.suite = Some(ready);
 }
 
 /// The time of the schedule at which the faults of a short run begin.
 pub(crate) fn time_of_first_fault(builder: &ScenarioBuilder<'_>) -> Span {
-    let usual = builder.election_timeouts(START) + builder.survey.start.age;
+    let usual = builder.election_timeouts(START_TIMEOUTS) + builder.survey.start.age;
     let Some(ready) = &builder.survey.start.suite else { return usual };
-    let ordinary = ready.drivers.iter().find(|(it, _)| it.kind == TestKind::Suite);
-    match ready.drivers.is_empty() {
+    if ready.drivers.is_empty() {
         // A main process that is itself the test is already at work.
-        true => end_of_setup(builder),
-        // A fault must also be able to hit the last test of an ordinary suite.
-        false => usual + whole_millis(ordinary.and_then(|(_, pace)| pace.length).unwrap_or_default()),
+        return end_of_setup(builder);
     }
+    // Add the length of an ordinary suite, because a fault must also be able to hit its last test.
+    let ordinary = ready.drivers.iter().find(|(command, _)| command.kind == TestKind::Suite);
+    usual + round_up_to_millis(ordinary.and_then(|(_, pace)| pace.length).unwrap_or_default())
 }
 
-fn whole_millis(span: Span) -> Span {
+fn round_up_to_millis(span: Span) -> Span {
     Span(span.0.next_multiple_of(Span::millis(1).0))
 }
 
@@ -117,12 +120,12 @@ fn await_end_of_setup(
     ready: &ReadySuite,
 ) -> (Span, Vec<SurveyEvent>) {
     let suite = &ready.suite;
-    let more =
+    let extension =
         if ready.first.is_empty() { builder.election_timeouts(WATCHED_TIMEOUTS) } else { FIRST_TIME_MAX };
-    let mut scenario = start_until(builder, suite.ready * 2 + more);
+    let mut scenario = start_until(builder, suite.ready * 2 + extension);
     scenario.setup = Some(Setup { ends_run: true, ..suite.setup });
     let events = surveyor.run(&scenario).events;
-    (whole_millis(end_of_setup_in(&events).unwrap_or(suite.ready) + Span(1)), events)
+    (round_up_to_millis(end_of_setup_in(&events).unwrap_or(suite.ready) + Span(1)), events)
 }
 
 /// How long after the setup a main process begins each of its periods of work. One run serves all starts with this `opening`.
@@ -136,24 +139,25 @@ fn delays_of_main_process(
         return Vec::new();
     }
     surveyor.once(("main process", opening), || {
-        let calm = Scenario {
+        let fault_free = Scenario {
             timeline: ready.first.clone(),
             ..builder.system.scenario_for_tests(ready.suite.setup)
         };
-        let gap = calm.cluster.election_timeout_max;
-        let mut more = Span::seconds(1);
+        let gap = fault_free.cluster.election_timeout_max;
+        let mut extension = Span::seconds(1);
         loop {
-            let until = whole_millis(ready.suite.ready) + more;
+            let until = round_up_to_millis(ready.suite.ready) + extension;
             let shared_start = Some(SharedStart { seed: 0, until });
-            let mut scenario = Scenario { duration: until + Span::micros(1), shared_start, ..calm.clone() };
+            let mut scenario =
+                Scenario { duration: until + Span::micros(1), shared_start, ..fault_free.clone() };
             scenario.liveness.check = false;
             let seen = surveyor.run(&scenario);
             let end = end_of_setup_in(&seen.events).unwrap_or(until);
             let periods = periods_of_work(&seen.events, end, gap);
-            if !periods.is_empty() || !seen.is_whole || TIME_MAX <= more {
-                return periods.into_iter().map(|at| whole_millis(at - end)).collect();
+            if !periods.is_empty() || !seen.is_whole || TIME_MAX <= extension {
+                return periods.into_iter().map(|at| round_up_to_millis(at - end)).collect();
             }
-            more = more * 2;
+            extension = extension * 2;
         }
     })
 }
@@ -167,20 +171,21 @@ fn await_first_command(
     let begin = ready.end.max(ready.suite.ready).0.next_multiple_of(Span::millis(100).0);
     let timeout =
         if !ready.first.is_empty() { FIRST_TIME_MAX } else { builder.election_timeouts(WATCHED_TIMEOUTS) };
-    let mut more = Span::millis(500).0;
+    let mut extension = Span::millis(500).0;
     loop {
-        let until = Span(begin + more);
+        let until = Span(begin + extension);
         let start = surveyor.run(&start_until(builder, until));
         let has_ended = end_of_setup_in(&start.events).is_some();
-        // If the setup never ends, the runs of the sweep report what happened.
-        if has_ended || !start.is_whole || begin + timeout.0 < more {
+        // If the setup never ends, give up here. The runs of the sweep report what happened.
+        if has_ended || !start.is_whole || begin + timeout.0 < extension {
             return (until, start.events);
         }
-        more *= 2;
+        extension *= 2;
     }
 }
 
-/// The first requests to a service are often slow, so a quick driver is measured in its second burst.
+/// Measures a burst of `command`. The first requests to a service are often slow, so a quick driver is measured in its
+/// second burst.
 fn measure_pace(
     builder: &ScenarioBuilder<'_>,
     surveyor: &Surveyor,
@@ -189,19 +194,17 @@ fn measure_pace(
 ) -> Pace {
     let watch = |bursts: &[Span], timeouts: u64| {
         let mut scenario = start_until(builder, begin);
-        scenario.timeline.extend(bursts.iter().flat_map(|at| vec![command.start(*at, None); BURST]));
+        scenario.timeline.extend(bursts.iter().flat_map(|at| vec![command.start(*at, None); BURST_SIZE]));
         scenario.duration = begin + builder.election_timeouts(timeouts);
         surveyor.run(&scenario).events
     };
     let second = Span(begin.0 + builder.election_timeouts(1).0 / 2);
     let events = watch(&[begin, second], 1);
-    let has_ended = |it: &&SurveyEvent| {
-        it.kind == SurveyEventKind::TestEnded && (begin..second).contains(&it.at.since_start())
+    let is_end_before_second = |event: &&SurveyEvent| {
+        event.kind == SurveyEventKind::TestEnded && (begin..second).contains(&event.at.since_start())
     };
-    match events.iter().filter(has_ended).count() == BURST {
-        true => pace_since(second, &events),
-        false => pace_since(begin, &watch(&[begin], WATCHED_TIMEOUTS)),
-    }
+    let is_quick = events.iter().filter(is_end_before_second).count() == BURST_SIZE;
+    if is_quick { pace_since(second, &events) } else { pace_since(begin, &watch(&[begin], WATCHED_TIMEOUTS)) }
 }
 
 /// The pace of the last run of an ordinary suite among a start's events.
@@ -215,15 +218,19 @@ pub(crate) fn end_of_setup(builder: &ScenarioBuilder<'_>) -> Span {
     ready_time(builder) - builder.survey.start.delay
 }
 
+/// The pace of the commands that started at the time `begin`.
 fn pace_since(begin: Span, events: &[SurveyEvent]) -> Pace {
-    let later = events.iter().filter_map(|it| Some((Span(it.at.0.checked_sub(begin.0)?), it)));
-    let length = later.clone().find(|(_, it)| it.kind == SurveyEventKind::TestEnded).map(|(at, _)| at);
-    let packets = later.filter_map(|(at, it)| match it.kind {
+    let since_begin = |event: &SurveyEvent| event.at.0.checked_sub(begin.0).map(Span);
+    let length = events.iter().filter(|event| event.kind == SurveyEventKind::TestEnded).find_map(since_begin);
+    let mut packets = Vec::new();
+    for event in events {
         // Packets count for twice the driver's length, because some work follows the answer.
-        SurveyEventKind::PacketTo(to) if length.is_none_or(|end| at.0 <= 2 * end.0) => {
-            Some((at, [it.node.get(), to.get()]))
+        if let SurveyEventKind::PacketTo(to) = event.kind
+            && let Some(at) = since_begin(event)
+            && length.is_none_or(|length| at.0 <= 2 * length.0)
+        {
+            packets.push((at, [event.node.get(), to.get()]));
         }
-        _ => None,
-    });
-    Pace { length, packets: packets.collect() }
+    }
+    Pace { length, packets }
 }

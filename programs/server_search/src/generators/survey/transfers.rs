@@ -19,10 +19,13 @@ pub(crate) const TRANSFER_MIN: u64 = 300;
 pub(crate) fn triggers_of_transfers(start: &ScenarioBuilder<'_>) -> Vec<Trigger> {
     let system = &start.system.declaration;
     let mut candidates = Vec::from_iter((0..system.operator_commands().len()).map(Trigger::Command));
-    candidates.extend((start.can_lose_disk() && system.survives_lost_disk()).then_some(Trigger::LostDisk));
-    let Some(surveyor) = start.system.surveyor.as_ref().filter(|_| !candidates.is_empty()) else {
+    if start.can_lose_disk() && system.survives_lost_disk() {
+        candidates.push(Trigger::LostDisk);
+    }
+    let Some(surveyor) = &start.system.surveyor else { return Vec::new() };
+    if candidates.is_empty() {
         return Vec::new();
-    };
+    }
     surveyor.once(("transfers", start.seed), || {
         let operations = growing_state(start);
         let (mut timeline, _, duration) = plan(start, &candidates, operations.value_size).finish();
@@ -42,8 +45,10 @@ fn growing_state(start: &ScenarioBuilder<'_>) -> Operations {
     let system = &start.system.declaration;
     let kinds = system.workloads().iter().map(|workload| workload.kind());
     let workloads = Vec::from_iter(kinds.filter(|kind| kind.row().has_long_values).take(1));
-    let largest =
-        system.server.as_ref().filter(|_| !workloads.is_empty()).map_or(0, |server| server.max_value_size);
+    let largest = match &system.server {
+        Some(server) if !workloads.is_empty() => server.max_value_size,
+        _ => 0,
+    };
     Operations {
         workloads,
         fresh_keys: Ppm::ONE,
@@ -59,7 +64,6 @@ fn plan<'a>(start: &ScenarioBuilder<'a>, candidates: &[Trigger], value_size: u64
     let ranking = &start.survey.start.ranking;
     let follower = Target::Node(ranking[ranking.len() - 1]);
     let leader = Target::Node(ranking[0]);
-    let nodes = [follower, leader];
     let mut schedule = Schedule::within(&start.system.declaration, &[], ready_time(start));
     for number in 0..KEYS {
         schedule.write_cold_as(number % STARTED_CLIENTS, leader);
@@ -67,7 +71,8 @@ fn plan<'a>(start: &ScenarioBuilder<'a>, candidates: &[Trigger], value_size: u64
     schedule.wait(timeout / 2);
     for trigger in candidates {
         // A command may move data only if it goes to the right node, so it is tried on both.
-        for node in &nodes[..if *trigger == Trigger::LostDisk { 1 } else { 2 }] {
+        let nodes = if *trigger == Trigger::LostDisk { vec![follower] } else { vec![follower, leader] };
+        for node in &nodes {
             schedule.act(match trigger {
                 Trigger::Command(position) => Action::Operate {
                     command: start.system.declaration.operator_commands()[*position].clone(),

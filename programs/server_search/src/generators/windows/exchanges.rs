@@ -49,13 +49,11 @@ fn tier(point: &ExchangePoint, fault: ExchangeFault) -> Tier {
 /// Each exchange with each fault that it can have, the most promising first.
 pub(crate) fn interruptions(builder: &ScenarioBuilder<'_>) -> Vec<Interruption> {
     let Some(ready) = &builder.survey.start.suite else { return Vec::new() };
-    let all = [KillCaller, LoseReply, LoseRequest, DelayReply]
-        .into_iter()
-        .flat_map(|fault| ready.exchanges.iter().map(move |point| (point, fault)));
-    let mut all = Vec::from_iter(
-        all.filter(|(point, fault)| builder.can_interrupt(point, *fault))
-            .map(|(point, fault)| (point.clone(), fault)),
-    );
+    let mut all = Vec::new();
+    for fault in [KillCaller, LoseReply, LoseRequest, DelayReply] {
+        let points = ready.exchanges.iter().filter(|point| builder.can_interrupt(point, fault));
+        all.extend(points.map(|point| (point.clone(), fault)));
+    }
     // Each kind of request is split once before any is split twice. A kill comes first, because no retry can hide it.
     all.sort_shared_by_key(|(point, fault)| match tier(point, *fault) {
         Tier::BetweenWrites => (Tier::BetweenWrites, point.urgency, *fault != KillCaller, point.depth),
@@ -67,8 +65,9 @@ pub(crate) fn interruptions(builder: &ScenarioBuilder<'_>) -> Vec<Interruption> 
 pub(super) fn some_exchanges(builder: &mut ScenarioBuilder<'_>) {
     let mut groups = groups(builder);
     let turn = builder.draw.in_turn(&Vec::from_iter(0..groups.len()));
-    let longest = builder.election_timeouts(3);
-    let delay = builder.draw.of(&[(longest, SHORT_DELAY_WEIGHT), (BEYOND_LEASES.max(longest), 1)]);
+    let short_delay = builder.election_timeouts(3);
+    let long_delay = BEYOND_LEASES.max(short_delay);
+    let delay = builder.draw.of(&[(short_delay, SHORT_DELAY_WEIGHT), (long_delay, 1)]);
     interrupt(builder, groups.swap_remove(turn), delay);
 }
 
@@ -77,9 +76,10 @@ fn groups(builder: &ScenarioBuilder<'_>) -> Vec<Vec<Interruption>> {
     let all = interruptions(builder);
     let drivers = builder.survey.start.suite.as_ref().map_or(&[][..], |ready| &ready.drivers);
     let has_suite = drivers.iter().any(|(command, _)| command.kind == TestKind::Suite);
-    let (splitting, rest) = all.split_at(
-        all.partition_point(|(point, fault)| has_suite && tier(point, *fault) == Tier::BetweenWrites),
-    );
+    // With a suite, the most promising interruptions go into small groups, so that each can get its own start.
+    let splitting_count =
+        all.partition_point(|(point, fault)| has_suite && tier(point, *fault) == Tier::BetweenWrites);
+    let (splitting, rest) = all.split_at(splitting_count);
     let mut groups = Vec::from_iter(splitting.chunks(SUITE_STARTS_MAX).map(<[_]>::to_vec));
     // Other interruptions fill up the last run that has writes.
     let urgent = rest
@@ -107,6 +107,7 @@ fn interrupt(builder: &mut ScenarioBuilder<'_>, chosen: Vec<Interruption>, delay
     builder.start_drivers_with(share_starts(ready, aimed, most_suite_starts), builder.election_timeouts(1));
 }
 
+/// How many starts of a suite one run may have for faults like this one.
 fn most_suite_starts(pace: &Pace, fault: &AimedFault) -> usize {
     let AimedFault::Exchange(point, fault, _) = fault else { return 1 };
     let affordable = (SUITE_PACKETS_MAX / pace.packets.len().max(1)).min(SUITE_STARTS_MAX);

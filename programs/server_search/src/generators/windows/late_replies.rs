@@ -33,7 +33,7 @@ pub(super) fn late_replies(builder: &mut ScenarioBuilder<'_>) {
     use Delay::*;
     let delay = builder.draw.in_turn(&[PastTimeouts, Brief, PastTimeouts, Brief, PastLeases]);
     let (rounds, duration) = match delay {
-        Brief => (8, builder.updates(12)),
+        Brief => (8, builder.time_for_updates(12)),
         PastTimeouts => (3, builder.election_timeouts(2)),
         PastLeases => (1, BEYOND_LEASES.max(builder.election_timeouts(3))),
     };
@@ -47,7 +47,7 @@ pub(super) fn late_replies(builder: &mut ScenarioBuilder<'_>) {
 
 fn delay_one_reply(builder: &mut ScenarioBuilder<'_>, duration: Span) {
     let nodes = affected_nodes(builder);
-    builder.load(Load::writes(2).over(builder.updates(2)));
+    builder.load(Load::writes(2).over(builder.time_for_updates(2)));
     let nth = builder.draw.between(1, REPLIES_MAX) as u32;
     builder.act(Action::InterruptExchange {
         callers: nodes.clone(),
@@ -60,18 +60,16 @@ fn delay_one_reply(builder: &mut ScenarioBuilder<'_>, duration: Span) {
         nth,
         duration,
     });
-    builder.load(Load::mixed(REPLIES_MAX).over(builder.updates(4)));
+    builder.load(Load::mixed(REPLIES_MAX).over(builder.time_for_updates(4)));
     // These requests change the state while the reply is on its way. The final reads see what the caller did with the
     // reply.
     builder.load(Load::mixed(8).over(duration));
-    builder.load(Load::reads(4).over(builder.updates(6)));
+    builder.load(Load::reads(4).over(builder.time_for_updates(6)));
 }
 
 /// The nodes whose replies may be delayed.
 fn affected_nodes(builder: &ScenarioBuilder<'_>) -> Vec<Target> {
     let kinds = [FaultKind::InterruptExchange, ExchangeFault::DelayReply.kind()];
-    let allows = |node: &Target| {
-        kinds.iter().all(|kind| builder.system.supports(*kind) && !builder.is_exempt(*node, *kind))
-    };
+    let allows = |node: &Target| kinds.iter().all(|kind| builder.allows_at(*node, *kind));
     builder.all_nodes().into_iter().filter(allows).collect()
 }

@@ -19,22 +19,22 @@ pub(super) fn long_outage(builder: &mut ScenarioBuilder<'_>) {
     let node = [builder.draw.in_turn(&[builder.leader, builder.leader, builder.leader, builder.follower])];
     let is_very_long = outage == &HUNG_SYNC || builder.draw.one_in(VERY_LONG_ODDS);
     let length = if is_very_long {
-        builder.any_span(builder.long_time(), builder.long_time() * 2)
+        builder.any_span(builder.long_outage_min(), builder.long_outage_min() * 2)
     } else {
         builder.time_to_elect()
     };
     if builder.draw.one_in(ONE_KEY_ODDS) {
         builder.use_one_key();
     }
-    builder.load(Load::mixed(6).over(builder.updates(4)));
+    builder.load(Load::mixed(6).over(builder.time_for_updates(4)));
     builder.during(outage, &node, |builder| {
-        builder.load(Load::writes(3).at(&node).over(builder.updates(4)));
+        builder.load(Load::writes(3).at(&node).over(builder.time_for_updates(4)));
         builder.load(Load::mixed(12).over(length));
-        builder.load(Load::writes(3).at(&builder.nodes_but(&node)).over(builder.updates(4)));
-        builder.wait(builder.updates(8));
+        builder.load(Load::writes(3).at(&builder.nodes_but(&node)).over(builder.time_for_updates(4)));
+        builder.wait(builder.time_for_updates(8));
     });
     builder.read_on_return(&node);
-    builder.load(Load::mixed(8).over(builder.updates(8)));
+    builder.load(Load::mixed(8).over(builder.time_for_updates(8)));
     if is_very_long {
         // A client with a lease or a session learns of its loss only at the next renewal.
         builder.load(Load::mixed(4).over(builder.election_timeouts(1)));

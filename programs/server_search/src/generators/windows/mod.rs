@@ -4,6 +4,7 @@
 pub(super) mod contention;
 pub(crate) mod disks;
 pub(super) mod returns;
+pub(super) mod relay;
 mod long_outage;
 mod late_messages;
 mod late_replies;
@@ -40,14 +41,14 @@ pub(crate) static WINDOWS: [Window; 15] = [
         name: "windows/exchanges",
         weight: 64,
         cluster_weight: 64,
-        needs: |run| !exchanges::interruptions(run).is_empty(),
+        needs: |builder| !exchanges::interruptions(builder).is_empty(),
         write: exchanges::some_exchanges,
     },
     Window {
         name: "windows/long-outage",
         weight: 3,
         cluster_weight: 2,
-        needs: |run| !run.allowed(&long_outage::LASTING).is_empty(),
+        needs: |builder| !builder.allowed(&long_outage::LASTING).is_empty(),
         write: long_outage::long_outage,
     },
     Window {
@@ -68,28 +69,28 @@ pub(crate) static WINDOWS: [Window; 15] = [
         name: "windows/file-operation",
         weight: 6,
         cluster_weight: 5,
-        needs: |run| !disks::file_faults(run).is_empty(),
+        needs: |builder| !disks::file_faults(builder).is_empty(),
         write: disks::file_operation,
     },
     Window {
         name: "windows/catch-up",
         weight: 6,
         cluster_weight: 0,
-        needs: |run| run.has_peers() && !run.allowed(&ABSENCES).is_empty(),
+        needs: |builder| builder.has_peers() && !builder.allowed(&ABSENCES).is_empty(),
         write: returns::catch_up,
     },
     Window {
         name: "windows/rival-updates",
         weight: 12,
         cluster_weight: 12,
-        needs: |run| run.is_leaderless() && run.tolerates_node_loss() && run.allows(&BRIDGE),
+        needs: |builder| builder.is_leaderless() && builder.tolerates_node_loss() && builder.allows(&BRIDGE),
         write: rival_updates::rival_updates,
     },
     Window {
         name: "windows/late-messages",
         weight: 1,
         cluster_weight: 3,
-        needs: |run| run.allows(&LATE_PACKETS),
+        needs: |builder| builder.allows(&LATE_PACKETS),
         write: late_messages::late_messages,
     },
     Window {
@@ -103,15 +104,17 @@ pub(crate) static WINDOWS: [Window; 15] = [
         name: "windows/torn-record",
         weight: 2,
         cluster_weight: 2,
-        needs: |run| run.allows(&TORN_WRITE),
+        needs: |builder| builder.allows(&TORN_WRITE),
         write: disks::torn_record,
     },
     Window {
         name: "windows/relay",
         weight: 2,
         cluster_weight: 2,
-        needs: |run| run.has_peers() && 2 < run.replicas().len() && !run.allowed(&ABSENCES).is_empty(),
-        write: returns::relay,
+        needs: |builder| {
+            builder.has_peers() && 2 < builder.replicas().len() && !builder.allowed(&ABSENCES).is_empty()
+        },
+        write: relay::relay,
     },
     Window {
         name: "windows/damaged-disk",
@@ -124,8 +127,10 @@ pub(crate) static WINDOWS: [Window; 15] = [
         name: "windows/unsynced-data",
         weight: 1,
         cluster_weight: 1,
-        needs: |run| {
-            !run.survey.start.lacks_syncs && run.allows(&KILL_AT_FILE) && run.allows(&POWER_LOSS_AT_FILE)
+        needs: |builder| {
+            !builder.survey.start.lacks_syncs
+                && builder.allows(&KILL_AT_FILE)
+                && builder.allows(&POWER_LOSS_AT_FILE)
         },
         write: disks::unsynced_data,
     },
@@ -133,9 +138,9 @@ pub(crate) static WINDOWS: [Window; 15] = [
         name: "windows/growing-file",
         weight: 1,
         cluster_weight: 1,
-        needs: |run| {
-            let system = &run.system.declaration;
-            system.has_machine() && system.has_clients && run.allows(&POWER_LOSS_AT_FILE)
+        needs: |builder| {
+            let system = &builder.system.declaration;
+            system.has_machine() && system.has_clients && builder.allows(&POWER_LOSS_AT_FILE)
         },
         write: disks::growing_file,
     },

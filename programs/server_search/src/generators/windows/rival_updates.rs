@@ -21,6 +21,7 @@ const HEAD_START_CHOICES: [u64; 2] = [1, 5];
 const BRIDGE_TIME_CHOICES: [u64; 3] = [6, 10, 18];
 /// How long a link loses its messages.
 const LOSS_TIME_CHOICES: [u64; 2] = [3, 24];
+
 #[derive(Clone, Copy)]
 enum FaultDuringUpdates {
     LateMessages,
@@ -42,69 +43,80 @@ const FAULTS: [&[FaultDuringUpdates]; 4] = [
 pub(super) fn rival_updates(builder: &mut ScenarioBuilder<'_>) {
     let faults = builder.draw.in_turn(&FAULTS);
     builder.use_one_key();
-    builder.use_values_of(0);
-    let packet = builder.updates(4) / 3;
+    builder.use_short_values();
+    // The time that one packet takes is the unit of all times in this window.
+    let packet = builder.time_for_updates(4) / 3;
     builder.act(Action::Latency(Distribution::Uniform {
         min: whole_micros(packet * 2 / 3),
         max: whole_micros(packet),
     }));
     let rounds = if builder.survey.calibration.starts_slowly() { 3 } else { 12 };
     for _ in 0..rounds {
-        let nodes = builder.shuffled(builder.all_nodes());
-        let start = builder.schedule.now;
-        let middle = nodes[0];
-        // Only the node in the middle reaches both rivals.
-        let rivals = [nodes[1], nodes[2]];
-        builder.during(&BRIDGE, &[middle], |builder| {
-            let head_start = builder.draw.any_of(&HEAD_START_CHOICES);
-            for (rival, latest) in rivals.into_iter().zip([0, head_start]) {
-                builder.starting_at(start, |builder| {
-                    builder.load(Load::of(&[Write], 1).at(&[rival]).over(packet * latest))
-                });
-            }
-            for fault in faults {
-                builder.starting_at(start, |builder| add_fault(builder, *fault, [rivals[0], middle], packet));
-            }
-            builder.wait(packet * 2);
-            let length =
-                packet * builder.draw.any_of(&BRIDGE_TIME_CHOICES) + builder.survey.calibration.restart;
-            builder.load(Load::mixed(2).over(length));
-        });
+        update_across_bridge(builder, faults, packet);
         // Reads with other nodes in the middle show whether the nodes disagree.
         for _ in 0..2 {
-            let nodes = builder.shuffled(builder.all_nodes());
-            builder.during(&BRIDGE, &nodes[..1], |builder| {
-                builder.load(Load::reads(1).at(&nodes[1..2]));
-                builder.wait(packet * 6);
-            });
+            read_across_bridge(builder, packet);
         }
         // Operations that wait for a retry get time to finish, so that their clients are free for the next round.
         builder.wait(builder.scenario.cluster.heartbeat_interval + packet * 6);
     }
 }
 
+/// Lets two rivals update at nearly the same time, while only the node in the middle reaches both.
+fn update_across_bridge(builder: &mut ScenarioBuilder<'_>, faults: &[FaultDuringUpdates], packet: Span) {
+    let nodes = builder.shuffled(builder.all_nodes());
+    let middle = nodes[0];
+    let first_rival = nodes[1];
+    let second_rival = nodes[2];
+    let start = builder.schedule.now;
+    builder.during(&BRIDGE, &[middle], |builder| {
+        let head_start = packet * builder.draw.any_of(&HEAD_START_CHOICES);
+        let first_update = Load::of(&[Write], 1).at(&[first_rival]);
+        let second_update = Load::of(&[Write], 1).at(&[second_rival]).over(head_start);
+        builder.starting_at(start, |builder| builder.load(first_update));
+        builder.starting_at(start, |builder| builder.load(second_update));
+        for fault in faults {
+            builder.starting_at(start, |builder| add_fault(builder, *fault, [first_rival, middle], packet));
+        }
+        builder.wait(packet * 2);
+        let length = packet * builder.draw.any_of(&BRIDGE_TIME_CHOICES) + builder.survey.calibration.restart;
+        builder.load(Load::mixed(2).over(length));
+    });
+}
+
+/// Reads from one side of a bridge with a random node in the middle.
+fn read_across_bridge(builder: &mut ScenarioBuilder<'_>, packet: Span) {
+    let nodes = builder.shuffled(builder.all_nodes());
+    let middle = nodes[0];
+    let reader = nodes[1];
+    builder.during(&BRIDGE, &[middle], |builder| {
+        builder.load(Load::reads(1).at(&[reader]));
+        builder.wait(packet * 6);
+    });
+}
+
 /// Adds a fault to the link between a rival and the node in the middle, or restarts one of the two.
-fn add_fault(run: &mut ScenarioBuilder<'_>, fault: FaultDuringUpdates, ends: [Target; 2], packet: Span) {
+fn add_fault(builder: &mut ScenarioBuilder<'_>, fault: FaultDuringUpdates, ends: [Target; 2], packet: Span) {
     let [rival, middle] = ends.map(|node| number_of(node).expect("it is no role"));
-    let link = run.draw.any_of(&[Messages::of_link(rival, middle), Messages::of_link(middle, rival)]);
-    run.wait_between(Span::ZERO, packet * 3);
+    let link = builder.draw.any_of(&[Messages::of_link(rival, middle), Messages::of_link(middle, rival)]);
+    builder.wait_between(Span::ZERO, packet * 3);
     match fault {
         LateMessages => {
-            let delay = run.any_span(packet * 3, packet * 12);
-            run.schedule.impair_for(
+            let delay = builder.any_span(packet * 3, packet * 12);
+            builder.schedule.impair_for(
                 &[Impairment::Hold(Messages { within: Some(whole_micros(packet * 3)), ..link })],
                 delay,
             );
         }
         LostMessages => {
-            let length = whole_micros(packet * run.draw.any_of(&LOSS_TIME_CHOICES));
-            run.schedule.impair_for(&[Impairment::Drop(link)], length);
+            let length = whole_micros(packet * builder.draw.any_of(&LOSS_TIME_CHOICES));
+            builder.schedule.impair_for(&[Impairment::Drop(link)], length);
         }
         RestartInTheMiddle => {
-            run.wait(packet);
-            restart_amid_messages(run, middle, packet);
+            builder.wait(packet);
+            restart_amid_messages(builder, middle, packet);
         }
-        RestartOfRival => restart_amid_messages(run, rival, packet),
+        RestartOfRival => restart_amid_messages(builder, rival, packet),
     }
 }
 
@@ -114,6 +126,6 @@ fn restart_amid_messages(builder: &mut ScenarioBuilder<'_>, node: u64, packet: S
     builder.schedule.impair_for(&[Impairment::Hold(Messages::to(node))], delay);
     builder.wait(packet * 3 / 2);
     if let Some(ending) = builder.any_allowed(&[&POWER_LOSS, &KILL]) {
-        builder.during(ending, &[Target::Node(node)], |_| {});
+        builder.instant_outage(ending, &[Target::Node(node)]);
     }
 }

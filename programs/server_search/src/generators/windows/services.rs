@@ -28,26 +28,28 @@ pub(super) fn service_outage(builder: &mut ScenarioBuilder<'_>) {
     let turns = turns(builder);
     let (outage, nodes) = builder.draw.in_turn(&Vec::from_iter(&turns));
     let timeout = builder.election_timeouts(1);
-    let ends = outage.process == Process::Ends;
-    let most = timeout * 4 / builder.draw.any_of(&DELAY_DIVISORS);
-    builder.wait_between(Span::ZERO, most);
+    let ends_process = outage.process == Process::Ends;
+    let longest_delay = timeout * 4 / builder.draw.any_of(&DELAY_DIVISORS);
+    builder.wait_between(Span::ZERO, longest_delay);
     // Restarts are costly, so there are fewer of them, unless the test is a main process, which costs more than a
     // restart.
     let has_commands = builder.survey.start.suite.as_ref().is_some_and(|it| !it.drivers.is_empty());
-    let outages = if ends && has_commands { builder.draw.between(1, 2) } else { 3 };
-    for _ in 0..outages {
-        let is_whole = (ends || *outage == &PAUSE) && builder.draw.one_in(WHOLE_SERVICE_ODDS);
+    let outage_count = if ends_process && has_commands { builder.draw.between(1, 2) } else { 3 };
+    for _ in 0..outage_count {
+        let is_whole = (ends_process || *outage == &PAUSE) && builder.draw.one_in(WHOLE_SERVICE_ODDS);
         let nodes = if is_whole { nodes.clone() } else { vec![builder.draw.any_of(nodes)] };
         let [brief, medium, long, very_long] = LENGTH_WEIGHTS;
+        let brief_length = timeout / 8;
         let lengths =
-            [(timeout / 8, brief), (timeout * 2, medium), (timeout * 6, long), (BEYOND_LEASES, very_long)];
-        let most = if *outage == &RESET { lengths[0].0 } else { builder.draw.of(&lengths) };
-        let length = builder.any_span(most / 8 * 7, most);
+            [(brief_length, brief), (timeout * 2, medium), (timeout * 6, long), (BEYOND_LEASES, very_long)];
+        let longest = if *outage == &RESET { brief_length } else { builder.draw.of(&lengths) };
+        let length = builder.any_span(longest / 8 * 7, longest);
         if *outage == &SLOW_LINKS {
             builder.begin_for(&STALLS, &nodes, length);
         }
         builder.during(outage, &nodes, |builder| builder.wait(length));
-        builder.wait_between(timeout / 2, timeout * if ends { 3 } else { 1 });
+        let longest_gap = if ends_process { timeout * 3 } else { timeout };
+        builder.wait_between(timeout / 2, longest_gap);
     }
 }
 
@@ -59,15 +61,17 @@ fn turns(builder: &ScenarioBuilder<'_>) -> Vec<(&'static Outage, Vec<Target>)> {
     let mut turns = Vec::new();
     for (position, outage) in ORDER.into_iter().enumerate().filter(|(_, outage)| builder.allows(outage)) {
         let possible = builder.nodes_for(outage);
-        let includes_tests = are_tests_everywhere || ORDER.len() / 2 < position;
+        let is_late_in_order = ORDER.len() / 2 < position;
+        let includes_tests = are_tests_everywhere || is_late_in_order;
         let is_possible = |nodes: &&Vec<Target>| {
             possible.contains(&nodes[0]) && (includes_tests || !builder.has_test_commands_at(nodes[0]))
         };
         // Later services come first, because they are more often the user's own code. A service with several nodes gets
         // two turns, because they can get in each other's way.
         let chosen = Vec::from_iter(
-            services.iter().rev().filter(is_possible).flat_map(|it| vec![it; it.len().min(2)]),
+            services.iter().rev().filter(is_possible).flat_map(|nodes| vec![nodes; nodes.len().min(2)]),
         );
+        // Each outage begins with another service. Its nth service belongs to the nth pass through all outages.
         let rotated = chosen.iter().cycle().skip(position).take(chosen.len());
         turns.extend(rotated.enumerate().map(|(pass, nodes)| (pass, (outage, (*nodes).clone()))));
     }
