@@ -24,12 +24,15 @@ pub(super) fn actions(recording: &Recording) -> Vec<ShownStep> {
                 | Latency(_)
                 | SlowDisk { .. }
         );
+        if !is_wanted {
+            return None;
+        }
         Some(ShownStep {
             at: placed.at,
             number: placed.step,
             node: None,
             is_fact: false,
-            text: with_names(&applied.action.text().filter(|_| is_wanted)?, &recording.services),
+            text: with_names(&applied.action.text()?, &recording.services),
             message: None,
             logged: Vec::new(),
             line: placed.lines_before.min(recording.trace.len().saturating_sub(1)),

@@ -41,16 +41,17 @@ impl<'a> Case<'a> {
     /// trails of the other operations that have no value to follow.
     pub(super) fn missed_updates<'o>(&self, values: &[u64], others: &'o [Operation]) -> Vec<Missed<'a, 'o>> {
         let mut missed = Vec::new();
-        let earlier =
-            || others.iter().filter_map(|it| Some((it, it.answered().filter(|at| at.0 < self.line)?)));
+        // The operations that were answered before the wrong one, each with the line and the node of its answer.
+        let earlier = Vec::from_iter(others.iter().filter_map(|other| {
+            let (line, node) = other.answered()?;
+            (line < self.line).then_some((other, line, node))
+        }));
         for value in values.iter().take(TRIED_MAX) {
-            let knows = |it: &Operation| it.returned.contains(value) || it.sent.contains(value);
+            let knowing = earlier
+                .iter()
+                .filter(|(other, ..)| other.returned.contains(value) || other.sent.contains(value));
+            let Some(&(proof, line, node)) = knowing.min_by_key(|(_, line, _)| *line) else { continue };
             let trail = Trail::of_value(self.recording, *value, self.line);
-            let Some((proof, (line, node))) =
-                earlier().filter(|(it, _)| knows(it)).min_by_key(|(_, at)| at.0)
-            else {
-                continue;
-            };
             let is_traceable = !trail.copies.is_empty() || self.shows_values_in_files();
             // If the recording omits the start of the run, the trail must still include a client's packet.
             let is_recorded = self.recording.omitted.until.is_none()
@@ -59,11 +60,14 @@ impl<'a> Case<'a> {
                 missed.push(Missed { trail, proof, line, node });
             }
         }
-        let has_trail =
-            |it: &Operation| (!it.sent.is_empty() || !it.returned.is_empty()) && self.shows_values_in_files();
-        let mut others = Vec::from_iter(earlier().filter(|(it, _)| !has_trail(it)));
-        others.sort_shared_by_key(|(it, _)| !it.is_update);
-        for (proof, (line, node)) in others.into_iter().take(TRIED_MAX) {
+        let has_value_to_follow = |other: &Operation| {
+            (!other.sent.is_empty() || !other.returned.is_empty()) && self.shows_values_in_files()
+        };
+        let mut without_values =
+            Vec::from_iter(earlier.into_iter().filter(|(other, ..)| !has_value_to_follow(other)));
+        // Updates come first.
+        without_values.sort_shared_by_key(|(other, ..)| !other.is_update);
+        for (proof, line, node) in without_values.into_iter().take(TRIED_MAX) {
             let trail = Trail::of_writes(self.recording, proof, node, line, self.line);
             missed.push(Missed { trail, proof, line, node });
         }
@@ -75,7 +79,11 @@ impl<'a> Case<'a> {
     pub(super) fn nodes_reached(&self, value: u64, end: usize) -> Option<Vec<NodeId>> {
         let are_nodes = |from: HostId, to: HostId| from.node().is_some() && to.node().is_some();
         let mut flows = self.recording.flows(usize::MAX);
-        flows.find(|(_, flow)| matches!(flow, DataFlow::Packet { from, to, .. } if are_nodes(*from, *to)))?;
+        let shows_values =
+            flows.any(|(_, flow)| matches!(flow, DataFlow::Packet { from, to, .. } if are_nodes(*from, *to)));
+        if !shows_values {
+            return None;
+        }
         let trail = Trail::of_value(self.recording, value, end);
         let arrivals = trail.packets.iter().filter(|hop| hop.has_arrived).filter_map(|hop| hop.to.node());
         // A node that wrote the value must have received it, if only in a form that can't be recognized.

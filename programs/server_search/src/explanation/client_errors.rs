@@ -33,13 +33,16 @@ pub(super) fn note(report: &RunReport, recording: &Recording) -> Option<String> 
     }
     let with_error =
         waiting.iter().filter_map(|(client, name)| Some((client, name, last_error(recording, *client)?)));
+    // Prefer a kind of command that was never answered.
     let (client, name, error) = with_error.min_by_key(|(_, name, _)| answered.contains(*name))?;
-    let doubt = match answered.contains(name) || recording.omitted.until.is_some() {
-        true => String::new(),
-        false => format!(
+    let was_never_answered = !answered.contains(name) && recording.omitted.until.is_none();
+    let doubt = if was_never_answered {
+        format!(
             " No `{}` was ever answered, so the client itself may be broken.",
             printable(name, LENGTH_MAX)
-        ),
+        )
+    } else {
+        String::new()
     };
     Some(format!("The last error from c{} was {error}.{doubt}", client.0))
 }

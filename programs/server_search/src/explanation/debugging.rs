@@ -21,9 +21,10 @@ pub(super) fn debug_options(
     let step = telling_step(steps);
     let found = report.violation.as_ref();
     let place = match (found.map(|found| found.property), found.and_then(|found| found.node)) {
-        // A panic without a node comes from a client's command, which can't be debugged this way. A node's panic stops
-        // the debugger by itself.
-        (Some(Property::NoPanic), node) => node.map(|_| None)?,
+        // A panic without a node comes from a client's command, which can't be debugged this way.
+        (Some(Property::NoPanic), None) => return None,
+        // A node's panic stops the debugger by itself.
+        (Some(Property::NoPanic), Some(_)) => None,
         (Some(property), Some(node)) if property.custom_name().is_some() => Some((report.steps, node)),
         _ => place_of_wrong_answer(report, recording).or_else(|| Some((step?.number, step?.node?))),
     };

@@ -6,6 +6,7 @@
 use super::case::{Case, Missed};
 use super::duplicates::{Duplicate, duplicate};
 use super::lines::ends_process;
+use super::loss::LossAccount;
 use super::operations::Operation;
 use super::trail::{CopyLife, Trail};
 use seaworthy_engine::base::property::Property;
@@ -67,57 +68,80 @@ pub(super) fn diagnosis<'a>(
     let case = Case::new(recording, wrong)?;
     let mut diagnosis = Diagnosis::default();
     let evidence = report.evidence();
-    let rule = report.evidence().anomaly;
+    let rule = evidence.anomaly;
     let mistake = Mistake::of(report.violated()?, rule, wrong);
     let values_of_others = others.iter().flat_map(|other| other.sent.iter().chain(&other.returned)).copied();
-    // A transaction or a part of a log has other values besides the one that the checker names.
+    // Follow only the value that the checker names, if any. A transaction or a part of a log has others besides it.
     let is_meant =
         |value: &u64| evidence.value.as_deref().is_none_or(|meant| long_value(meant) == Some(*value));
-    let (shown, absent): (Vec<_>, Vec<_>) =
+    let (in_answer, not_in_answer): (Vec<_>, Vec<_>) =
         values_of_others.filter(is_meant).partition(|value| wrong.returned.contains(value));
-    let mut missed = case.missed_updates(&absent, others);
-    let loss = missed.iter().enumerate().find_map(|(position, missed)| Some((position, case.loss(missed)?)));
-    let needs_no_fault = ServerRecording::of(recording).needs == Needs::NoFault;
-    let loss = loss.filter(|(_, told)| !(told.is_by_fault && needs_no_fault));
-    let lacks_update = matches!(mistake, Mistake::Lacks { .. }) && !missed.is_empty();
-    let position = match &loss {
-        Some((position, _)) => Some(*position),
-        None => lacks_update.then_some(0),
-    };
-    let missed = position.map(|position| missed.swap_remove(position));
-    if let Some((_, told)) = loss {
-        diagnosis.sentences = told.sentences;
-        diagnosis.lines = told.lines;
+
+    // Choose the missed update to talk about: preferably one whose loss can be explained.
+    let mut candidates = case.missed_updates(&not_in_answer, others);
+    let missed = if let Some((position, loss)) = first_explained_loss(&case, &candidates) {
+        diagnosis.sentences = loss.sentences;
+        diagnosis.lines = loss.lines;
         diagnosis.tells_loss = true;
-        diagnosis.shows_destroying_fault = told.is_by_fault;
-    }
-    let returned = match &missed {
-        Some(_) => wrong.returned.first().filter(|_| wrong.reads_register),
-        None => shown.first().filter(|_| mistake == Mistake::Repeats),
+        diagnosis.shows_destroying_fault = loss.is_by_fault;
+        Some(candidates.swap_remove(position))
+    } else if matches!(mistake, Mistake::Lacks { .. }) {
+        candidates.into_iter().next()
+    } else {
+        None
     };
-    if let Some(returned) = returned.map(|value| Trail::of_value(recording, *value, case.line)) {
-        let sentence = match &missed {
-            Some(missed) => case.older_value(&returned, missed, &mut diagnosis.lines),
-            None => requests(&returned),
-        };
-        diagnosis.trails.extend(sentence.is_some().then_some(returned));
-        diagnosis.sentences.extend(sentence);
+
+    // Say where the value came from that the answer should not have had.
+    if let Some(missed) = &missed {
+        if wrong.reads_register
+            && let Some(value) = wrong.returned.first()
+        {
+            let older = Trail::of_value(recording, *value, case.line);
+            if let Some(sentence) = case.older_value(&older, missed, &mut diagnosis.lines) {
+                diagnosis.sentences.push(sentence);
+                diagnosis.trails.push(older);
+            }
+        }
+    } else if mistake == Mistake::Repeats
+        && let Some(value) = in_answer.first()
+    {
+        let repeated = Trail::of_value(recording, *value, case.line);
+        if let Some(sentence) = count_of_requests(&repeated) {
+            diagnosis.sentences.push(sentence);
+            diagnosis.trails.push(repeated);
+        }
     }
+
+    // If nothing has been explained so far, at least say where the update was.
     if diagnosis.sentences.is_empty() && rule == Some(Rule::QueueLost) {
         diagnosis.sentences.extend(case.unconfirmed_take(others));
     }
-    if let Some(missed) = missed.as_ref().filter(|_| diagnosis.sentences.is_empty()) {
+    if diagnosis.sentences.is_empty()
+        && let Some(missed) = &missed
+    {
         diagnosis.sentences.extend(case.whereabouts(missed, &mut diagnosis.lines));
         diagnosis.sentences.extend(case.other_copies(missed));
     }
+
     if mistake == (Mistake::Lacks { is_stale: true }) {
         diagnosis.sentences.extend(case.later_answer(others));
     }
     if let Some(found) = duplicate(evidence, recording, operations) {
         diagnosis.add_duplicate(found, mistake);
     }
-    diagnosis.trails.splice(..0, missed.map(|missed| missed.trail));
+    if let Some(missed) = missed {
+        diagnosis.trails.insert(0, missed.trail);
+    }
     Some(diagnosis)
+}
+
+/// The position of the first of the `missed` updates that was destroyed, and how. An account that blames a fault is
+/// discarded if the control runs have shown that the failure needs none.
+fn first_explained_loss(case: &Case<'_>, missed: &[Missed<'_, '_>]) -> Option<(usize, LossAccount)> {
+    let (position, loss) =
+        missed.iter().enumerate().find_map(|(position, update)| Some((position, case.loss(update)?)))?;
+    let is_refuted = loss.is_by_fault && ServerRecording::of(case.recording).needs == Needs::NoFault;
+    if is_refuted { None } else { Some((position, loss)) }
 }
 
 impl Diagnosis<'_> {
@@ -152,8 +176,12 @@ impl Case<'_> {
         }
         let stored = missed.trail.at(node).next()?.written;
         let again = older.at(node).rfind(|copy| stored < copy.written && copy.gone.is_none())?;
-        older.at(node).next().filter(|first| first.written < stored)?;
-        // A store of versions moves old values around, and keeps the new one beside them.
+        let was_stored_before = older.at(node).next()?.written < stored;
+        if !was_stored_before {
+            return None;
+        }
+        // Say nothing if the update was rewritten too: a store of versions moves old values around, and keeps the new one
+        // beside them.
         let step = |copy: &CopyLife| self.trace[copy.written].step;
         if missed.trail.at(node).any(|copy| step(again) <= step(copy)) {
             return None;
@@ -183,10 +211,11 @@ impl Case<'_> {
         let trail = &missed.trail;
         let node = self.node;
         let value = trail.value?;
-        // The update may have arrived while the answer was already on its way.
-        let before = |line: usize| line < self.left;
-        let copies = trail.at(node).rev().filter(|copy| before(copy.written) && copy.gone.is_none());
-        let is_synced = |copy: &CopyLife| copy.synced.is_some_and(before);
+        // Only what happened before the answer left counts. The update may have arrived while that was on its way.
+        let is_before_answer = |line: usize| line < self.left;
+        let copies =
+            trail.at(node).rev().filter(|copy| is_before_answer(copy.written) && copy.gone.is_none());
+        let is_synced = |copy: &CopyLife| copy.synced.is_some_and(is_before_answer);
         if let Some(copy) = copies.max_by_key(|copy| is_synced(copy)) {
             let synced = if is_synced(copy) { ", synced," } else { "" };
             let cause =
@@ -196,19 +225,20 @@ impl Case<'_> {
                 copy.last_path
             ));
         }
-        // A restarted process need not know what its predecessor received.
+        // Only arrivals since the last restart count, because a process need not know what its predecessor received.
         let start = self.trace[..self.left].iter().rposition(|line| ends_process(line, node)).unwrap_or(0);
         let mut arrivals =
             trail.packets.iter().filter(|hop| hop.has_arrived && hop.to == node.into() && start <= hop.line);
-        if let Some(hop) = arrivals.find(|hop| before(hop.line) && hop.from.node().is_some()) {
+        if let Some(hop) = arrivals.find(|hop| is_before_answer(hop.line) && hop.from.node().is_some()) {
             return Some(format!(
                 "{value} reached {node} at {}, but that node answered without it.",
                 self.time(hop.line)
             ));
         }
-        let reached = self
-            .nodes_reached(value, self.left)
-            .filter(|nodes| missed.node != node && !nodes.contains(&node))?;
+        let reached = self.nodes_reached(value, self.left)?;
+        if missed.node == node || reached.contains(&node) {
+            return None;
+        }
         let way = match reached.iter().all(|other| *other == missed.node) {
             true => format!("the value had reached no other node when {node}"),
             false => format!("the value had not reached {node} when that node"),
@@ -220,13 +250,14 @@ impl Case<'_> {
     fn other_copies(&self, Missed { trail, .. }: &Missed) -> Option<String> {
         let value = trail.value?;
         let nodes = trail.nodes();
-        (!nodes.is_empty() && !nodes.contains(&self.node)).then(|| {
-            format!(
-                "When {} gave the wrong answer, only {} had written {value} to a file.",
-                self.node,
-                list_nodes(nodes.into_iter())
-            )
-        })
+        if nodes.is_empty() || nodes.contains(&self.node) {
+            return None;
+        }
+        let holders = list_nodes(nodes.into_iter());
+        Some(format!(
+            "When {} gave the wrong answer, only {holders} had written {value} to a file.",
+            self.node
+        ))
     }
 
     /// Says which node returned the update after the wrong answer. Another node's answer proves nothing about this
@@ -248,7 +279,7 @@ impl Case<'_> {
 }
 
 /// Says how often the client sent a request that was applied twice.
-fn requests(trail: &Trail) -> Option<String> {
+fn count_of_requests(trail: &Trail) -> Option<String> {
     let requests = trail.packets.iter().filter(|hop| hop.has_arrived && hop.from.client().is_some());
     let name = &trail.name;
     match requests.count() {

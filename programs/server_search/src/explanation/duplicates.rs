@@ -43,6 +43,20 @@ struct Request<'a> {
     deliveries: Vec<Delivery>,
 }
 
+/// The requests that may have been repeated.
+struct Suspects<'a> {
+    requests: Vec<Request<'a>>,
+    /// Whether the checker has found that one of them took effect twice.
+    is_certain: bool,
+}
+
+/// Two packets that look like copies of one request.
+struct Copies {
+    how: Repetition,
+    first: Delivery,
+    second: Delivery,
+}
+
 /// How strongly two packets suggest that they are the two copies. The strongest comes first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Repetition {
@@ -60,48 +74,62 @@ pub(super) fn duplicate(
     recording: &Recording,
     conflict: &[Operation],
 ) -> Option<Duplicate> {
-    use Rule::*;
     let (wrong, others) = conflict.split_first()?;
+    let Suspects { requests, is_certain } = suspects(evidence, recording, wrong)?;
+    let newer_update_began = if wrong.reads_register {
+        others.iter().filter(|other| other.is_update).map(|other| other.began).max()
+    } else {
+        None
+    };
+    let explains_conflict = |request: &Request, copies: &Copies| {
+        if let Some(line) = newer_update_began {
+            // A copy can only bring back an old value if it arrives after the newer update has begun.
+            return copies.how != Repetition::Resent
+                && request.update.began < line
+                && line < copies.second.arrived;
+        }
+        // The checker guesses which addition it was from the surplus, so an equal addition is as likely.
+        let may_be_meant = requests.len() == 1
+            || others.is_empty()
+            || others.iter().any(|other| other.command == request.update.command);
+        copies.how == Repetition::Forwarded || (is_certain && may_be_meant)
+    };
+    let repeated = requests.iter().filter_map(|request| Some((request, request.copies()?)));
+    // Among equally strong ones, the last request that was repeated is the closest to the first wrong answer.
+    let best = repeated
+        .filter(|(request, copies)| explains_conflict(request, copies))
+        .min_by_key(|(_, copies)| (copies.how, Reverse(copies.second.arrived)));
+    if let Some((request, copies)) = best {
+        return Some(request.duplicate(copies));
+    }
+    if !is_certain {
+        return None;
+    }
+    let is_in_conflict = |request: &&Request| others.iter().any(|other| other.id == request.update.id);
+    requests.iter().find(is_in_conflict)?.single_copy()
+}
+
+/// The requests whose repetition could have caused the `wrong` answer, or `None` if it is not that kind of failure.
+fn suspects<'a>(evidence: &Evidence, recording: &'a Recording, wrong: &Operation) -> Option<Suspects<'a>> {
+    use Rule::*;
     let end = wrong.ended?;
-    let (requests, is_certain) = match evidence.anomaly {
-        Some(CounterAppliedTwice) => (additions(recording, wrong, end), true),
+    let storing = |value| Vec::from_iter(Request::of_value(recording, value, end));
+    Some(match evidence.anomaly {
+        Some(CounterAppliedTwice) => {
+            Suspects { requests: additions(recording, wrong, end), is_certain: true }
+        }
         // An addition with an unknown outcome can hide that the sum is too high.
-        Some(CounterOrder) => (additions(recording, wrong, end), false),
+        Some(CounterOrder) => Suspects { requests: additions(recording, wrong, end), is_certain: false },
         Some(TransactionsAppliedTwice | LogAppliedTwice | QueueRepeated) => {
             let value = evidence.value.as_deref().and_then(long_value).or(wrong.returned.first().copied())?;
-            (
-                Vec::from_iter(Request::of_value(recording, value, end)),
-                evidence.anomaly != Some(QueueRepeated),
-            )
+            Suspects { requests: storing(value), is_certain: evidence.anomaly != Some(QueueRepeated) }
         }
         // An old write may have come back.
         _ if wrong.reads_register => {
-            (Vec::from_iter(Request::of_value(recording, *wrong.returned.first()?, end)), false)
+            Suspects { requests: storing(*wrong.returned.first()?), is_certain: false }
         }
         _ => return None,
-    };
-    // A copy can only bring back an old value if it arrives after the newer update has begun.
-    let newer = others.iter().filter(|it| wrong.reads_register && it.is_update).map(|it| it.began).max();
-    let is_named = |request: &Request| others.iter().any(|other| other.id == request.update.id);
-    let repeated = requests.iter().filter_map(|request| Some((request, request.copies()?)));
-    let repeated = repeated.filter(|(request, (how, [_, second]))| match newer {
-        Some(line) => *how != Repetition::Resent && request.update.began < line && line < second.arrived,
-        // The checker guesses which addition it was from the surplus, so an equal addition is as likely.
-        None if is_certain => {
-            let is_likely = |other: &Operation| other.command == request.update.command;
-            *how == Repetition::Forwarded
-                || requests.len() == 1
-                || others.is_empty()
-                || others.iter().any(is_likely)
-        }
-        None => *how == Repetition::Forwarded,
-    });
-    // The last request that was repeated is the closest to the first wrong answer.
-    let best = repeated.min_by_key(|(_, (how, [_, second]))| (*how, Reverse(second.arrived)));
-    match best {
-        Some((request, (how, copies))) => Some(request.duplicate(how, copies)),
-        None => requests.iter().find(|it| is_certain && is_named(it))?.single_copy(),
-    }
+    })
 }
 
 /// Lists the additions to the counter that `wrong` reads. Equal additions look the same in packets, so each gets the
@@ -148,9 +176,9 @@ fn additions<'a>(recording: &'a Recording, wrong: &Operation, end: usize) -> Vec
 fn own_deliveries(update: &Operation, mut deliveries: Vec<Delivery>) -> Vec<Delivery> {
     let client = HostId::of_client(update.client.0);
     let is_own = |it: &Delivery| it.from == client && update.ended.is_none_or(|ended| it.sent < ended);
-    let entries = Vec::from_iter(deliveries.iter().filter(|it| is_own(it)).map(|it| it.to));
+    let asked_nodes = Vec::from_iter(deliveries.iter().filter(|it| is_own(it)).map(|it| it.to));
     let is_of_other_request = |it: &Delivery| it.from.node().is_none() && !is_own(it);
-    let rival = deliveries.iter().find(|it| is_of_other_request(it) && entries.contains(&it.to));
+    let rival = deliveries.iter().find(|it| is_of_other_request(it) && asked_nodes.contains(&it.to));
     let end = rival.map_or(usize::MAX, |rival| rival.arrived);
     deliveries.retain(|it| it.sent < end && !is_of_other_request(it));
     deliveries
@@ -181,7 +209,7 @@ impl<'a> Request<'a> {
         };
         let update = operations(recording, &[update]).pop()?;
         let deliveries = deliveries(&Trail::of_value(recording, value, end).packets);
-        // A later compare-and-set carries the value too.
+        // Keep only its own packets, because a later compare-and-set carries the value too.
         Some(Self { recording, deliveries: own_deliveries(&update, deliveries), update })
     }
 
@@ -190,17 +218,17 @@ impl<'a> Request<'a> {
     }
 
     /// The first and the last packet that look like copies of the request.
-    fn copies(&self) -> Option<(Repetition, [Delivery; 2])> {
+    fn copies(&self) -> Option<Copies> {
+        // The request entered the cluster with the client's last packet. `onward` is what that node sent afterwards.
         let entry = self.client_deliveries().last()?;
         let onward = Vec::from_iter(
             self.deliveries.iter().copied().filter(|it| it.from == entry.to && entry.arrived <= it.sent),
         );
         let is_passed_on = |copy: &Delivery| {
-            let later = self.deliveries.iter().filter(|it| it.from == copy.to && copy.arrived <= it.sent);
-            later
-                .map(|it| it.sent)
-                .min()
-                .is_some_and(|sent| self.at(sent) <= self.at(copy.arrived) + TIME_TO_PASS_ON)
+            let later =
+                self.deliveries.iter().filter(|next| next.from == copy.to && copy.arrived <= next.sent);
+            let first_sent = later.map(|next| next.sent).min();
+            first_sent.is_some_and(|sent| self.at(sent) <= self.at(copy.arrived) + TIME_TO_PASS_ON)
         };
         let candidates = [
             (Repetition::Forwarded, Vec::from_iter(onward.iter().copied().filter(is_passed_on))),
@@ -209,8 +237,8 @@ impl<'a> Request<'a> {
         ];
         candidates.into_iter().find_map(|(how, copies)| {
             let first = *copies.first()?;
-            let last = *copies.last()?;
-            (self.at(first.sent) < self.at(last.sent)).then_some((how, [first, last]))
+            let second = *copies.last()?;
+            (self.at(first.sent) < self.at(second.sent)).then_some(Copies { how, first, second })
         })
     }
 
@@ -226,7 +254,7 @@ impl<'a> Request<'a> {
         format!("`{}` (operation {})", self.update.command, self.update.id.0)
     }
 
-    fn duplicate(&self, how: Repetition, [first, second]: [Delivery; 2]) -> Duplicate {
+    fn duplicate(&self, Copies { how, first, second }: Copies) -> Duplicate {
         let mut sentences = vec![format!(
             "{} sent {} twice: to {} at {}, and again to {} at {}.",
             first.from,

@@ -47,10 +47,10 @@ impl<'a> Exchanges<'a> {
 
     /// The work that a fault interrupted. `lines` are the fault's lines, which all have the time `at`.
     pub(super) fn interrupted_work(&self, at: Time, lines: &[&TraceLine]) -> Option<Work<'a>> {
-        let aimed = self.all.iter().find(|it| it.interruption.is_some_and(|(time, _)| time == at));
-        aimed
-            .map(|call| self.work_of(call))
-            .or_else(|| lines.iter().find_map(|line| self.hit_by_chance(line)))
+        match self.all.iter().find(|call| call.interruption.is_some_and(|(time, _)| time == at)) {
+            Some(interrupted) => Some(self.work_of(interrupted)),
+            None => lines.iter().find_map(|line| self.hit_by_chance(line)),
+        }
     }
 
     /// For a fault that was not aimed at an exchange, finds the work of the service that it hit, or the call whose
@@ -62,21 +62,30 @@ impl<'a> Exchanges<'a> {
             let due = self.all.iter().rfind(|it| (it.callee, it.caller) == (from, to) && is_open(it, at));
             return due.map(|call| self.work_of(call));
         }
-        let calls = || self.all.iter().rev().filter(|it| it.caller == node && it.at <= at);
-        let mut causes = calls().take_while(|it| at <= it.at + NEAR).filter_map(|it| self.cause_of(it));
-        if let Some(request) = causes.find(|it| is_open(it, at)) {
+        let own_calls = || self.all.iter().rev().filter(|call| call.caller == node && call.at <= at);
+
+        // The service has made calls for a request that it has not answered yet.
+        let recent_calls = own_calls().take_while(|call| at <= call.at + NEAR);
+        let mut causes = recent_calls.filter_map(|call| self.cause_of(call));
+        if let Some(request) = causes.find(|request| is_open(request, at)) {
             return Some(Work { node, request: Some(request), call: None });
         }
-        match self.all.iter().rfind(|it| it.callee == node && is_open(it, at)) {
-            Some(call) if call.cause.is_some() => Some(self.work_of(call)),
-            Some(request) => Some(Work { node, request: Some(request), call: None }),
-            None => {
-                let is_recent = |time: Time| time <= at && at <= time + BUSY;
-                let last =
-                    calls().find(|it| is_recent(it.at) || it.replied.is_some_and(|it| is_recent(it.0)))?;
-                Some(Work { call: None, ..self.work_of(last) })
-            }
+
+        // The service owes a reply. If that call serves another request, the interrupted work is the caller's.
+        if let Some(open) = self.all.iter().rfind(|exchange| exchange.callee == node && is_open(exchange, at))
+        {
+            return Some(if open.cause.is_some() {
+                self.work_of(open)
+            } else {
+                Work { node, request: Some(open), call: None }
+            });
         }
+
+        // The service has just sent a request or received a reply.
+        let is_recent = |time: Time| time <= at && at <= time + BUSY;
+        let last = own_calls()
+            .find(|call| is_recent(call.at) || call.replied.is_some_and(|(time, _)| is_recent(time)))?;
+        Some(Work { call: None, ..self.work_of(last) })
     }
 
     fn work_of(&self, call: &'a Exchange) -> Work<'a> {

@@ -20,6 +20,7 @@ pub(super) struct ExitLoop {
 }
 
 pub(super) fn exit_loops(recording: &Recording, trace: &[TraceLine]) -> Vec<ExitLoop> {
+    // The lines of the exits after which a supervisor starts the node again.
     let supervised = Vec::from_iter(recording.details.iter().filter_map(|placed| {
         let Detail::SupervisedExit(node) = placed.detail else { return None };
         (placed.lines_before..trace.len()).find(|line| ends_process(&trace[*line], node))
@@ -33,14 +34,14 @@ pub(super) fn exit_loops(recording: &Recording, trace: &[TraceLine]) -> Vec<Exit
     let mut loops = Vec::new();
     for node in nodes_in(trace) {
         let ends = Vec::from_iter((0..trace.len()).filter(|line| ends_process(&trace[*line], node)));
-        for row in ends.chunk_by(is_repeated).filter(|row| EXITS_MIN <= row.len()) {
-            let before = row[row.len() - 2];
-            let last = row[row.len() - 1];
+        for series in ends.chunk_by(is_repeated).filter(|series| EXITS_MIN <= series.len()) {
+            let before = series[series.len() - 2];
+            let last = series[series.len() - 1];
             let interval = trace[last].at - trace[before].at;
-            let rest = trace[trace.len() - 1].at - trace[last].at;
+            let time_since_last = trace[trace.len() - 1].at - trace[last].at;
             // A supervisor doubles its delay, so the next exit may take twice the last interval.
-            let lasts = ends.last() == Some(&last) && rest.0 <= 2 * interval.0;
-            loops.push(ExitLoop { node, first: row[0], last, exits: row.len(), lasts });
+            let lasts = ends.last() == Some(&last) && time_since_last.0 <= 2 * interval.0;
+            loops.push(ExitLoop { node, first: series[0], last, exits: series.len(), lasts });
         }
     }
     loops

@@ -8,7 +8,7 @@ use super::lost_files::telling_losses;
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::history::{Completion, HistoryEvent};
 use seaworthy_engine::base::property::Property;
-use seaworthy_engine::base::time::Span;
+use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::engine::report::FoundViolation;
 use seaworthy_engine::engine::trace::{HostFaultEvent, Record, Recording, TraceEvent, TraceLine};
 use seaworthy_search::output::explanation::summary::rounded;
@@ -19,6 +19,13 @@ use std::ops::Range;
 /// The most losses that are named.
 const NAMED_MAX: usize = 3;
 
+struct FailedNode<'a> {
+    node: NodeId,
+    /// The trace up to the node's first failure.
+    trace: &'a [TraceLine],
+    failed_at: Time,
+}
+
 /// The opening sentences for such a failure, or `None` if no fault explains it.
 pub(super) fn diagnosis(
     found: &FoundViolation,
@@ -26,35 +33,28 @@ pub(super) fn diagnosis(
     trace: &[TraceLine],
     loops: &[ExitLoop],
 ) -> Option<Diagnosis<'static>> {
-    let is_cause = |node: NodeId| match found.property {
-        Property::NoPanic => found.node == Some(node),
-        property => property == Property::Liveness,
-    };
-    let lasting = loops.iter().filter(|each| each.lasts && is_cause(each.node));
-    let (node, trace, failed_at) = match lasting.min_by_key(|each| each.first) {
-        Some(first) => (first.node, &trace[..first.first], trace[first.first].at),
-        None => (found.node.filter(|_| found.property == Property::NoPanic)?, trace, found.at),
-    };
+    let FailedNode { node, trace, failed_at } = failed_node(found, trace, loops)?;
     let own = |line: &usize| trace[*line].node == Some(node);
     let is_start = |line: &usize| matches!(trace[*line].record, Some(Record::Booted { .. }));
     let mut starts = (0..trace.len()).rev().filter(own).filter(is_start);
     let start = starts.next()?;
-    let earlier = starts.next()?;
-    let before = Vec::from_iter((earlier..start).rev().filter(own));
+    let previous_start = starts.next()?;
+    let previous_life = Vec::from_iter((previous_start..start).rev().filter(own));
     let mut diagnosis = Diagnosis::default();
     let needs = &ServerRecording::of(recording).needs;
-    let mut faults = faults_of_files(trace, &before, needs, &found.detail);
+    let mut faults = faults_of_files(trace, &previous_life, needs, &found.detail);
     let has_lost_writes = faults.iter().any(|(line, _)| is_lossy_crash(trace, *line));
+    // Whether the failure needs the end of the previous process.
     let needs_end = match needs {
         Needs::NoFault => false,
-        Needs::Faults(needed) => (trace[earlier].at..=trace[start].at).contains(&needed.last),
+        Needs::Faults(needed) => (trace[previous_start].at..=trace[start].at).contains(&needed.last),
         Needs::Unknown | Needs::RandomFaults { .. } => failed_at == trace[start].at,
     };
     // If the process's end harmed no file, it explains nothing about a node that has served clients since.
     if faults.is_empty() && needs_end && !has_served(recording, trace, node, start) {
-        faults.extend(last_call(trace, &before, node, &mut diagnosis.lines));
+        faults.extend(last_call(trace, &previous_life, node, &mut diagnosis.lines));
     }
-    let old_failed_sync = failed_sync_of_earlier_process(trace, node, earlier..start)
+    let old_failed_sync = failed_sync_of_earlier_process(trace, node, previous_start..start)
         .filter(|(line, _)| needs.fault_at(trace[*line].at));
     if faults.is_empty() && old_failed_sync.is_none() {
         return None;
@@ -83,6 +83,31 @@ pub(super) fn diagnosis(
     Some(diagnosis)
 }
 
+/// The node that is stuck in a loop of exits, or else the one that panicked.
+fn failed_node<'a>(
+    found: &FoundViolation,
+    trace: &'a [TraceLine],
+    loops: &[ExitLoop],
+) -> Option<FailedNode<'a>> {
+    let is_cause = |node: NodeId| match found.property {
+        Property::NoPanic => found.node == Some(node),
+        property => property == Property::Liveness,
+    };
+    let lasting = loops.iter().filter(|exit_loop| exit_loop.lasts && is_cause(exit_loop.node));
+    if let Some(earliest) = lasting.min_by_key(|exit_loop| exit_loop.first) {
+        let first_exit = earliest.first;
+        return Some(FailedNode {
+            node: earliest.node,
+            trace: &trace[..first_exit],
+            failed_at: trace[first_exit].at,
+        });
+    }
+    if found.property != Property::NoPanic {
+        return None;
+    }
+    Some(FailedNode { node: found.node?, trace, failed_at: found.at })
+}
+
 /// Describes the faults that harmed a node's files at these `lines`, which are in reverse order. Each clause comes with
 /// its line.
 fn faults_of_files(
@@ -102,7 +127,8 @@ fn faults_of_files(
         damage.is_none() && is_lossy_crash(trace, **line) && needs.losses_at(trace[**line].at)
     };
     let power_loss = lines.iter().find(is_cause).map(|crash| {
-        let lost = Vec::from_iter(telling_losses(trace, *crash, failure).iter().map(|it| it.1.to_string()));
+        let lost =
+            Vec::from_iter(telling_losses(trace, *crash, failure).iter().map(|(_, loss)| loss.to_string()));
         let more = if NAMED_MAX < lost.len() { ", and more" } else { "" };
         let named = lost[..lost.len().min(NAMED_MAX)].join("; ");
         (*crash, format!("a power loss undid what it had not synced: {named}{more}"))
@@ -124,7 +150,10 @@ fn failed_sync_of_earlier_process(
 ) -> Option<(usize, String)> {
     let is_own = |line: &usize| trace[*line].node == Some(node);
     let older = (0..life.start).rev().filter(is_own);
-    life.filter(is_own).find(|line| is_power_loss(&trace[*line]))?;
+    let has_lost_power = life.filter(is_own).any(|line| is_power_loss(&trace[line]));
+    if !has_lost_power {
+        return None;
+    }
     let keeps_cache = |line: &usize| !is_power_loss(&trace[*line]) && !is_loss_of_disk(&trace[*line]);
     older.take_while(keeps_cache).find_map(|line| failed_sync(trace, line))
 }
@@ -155,18 +184,27 @@ fn last_call(
 
 /// Whether `node` has successfully answered an operation since the line `start`.
 fn has_served(recording: &Recording, trace: &[TraceLine], node: NodeId, start: usize) -> bool {
+    // For each client, whether its current attempt went to the node after that start.
     let mut asks_node = BTreeMap::new();
+    // Each `Operation` line of the trace stands for the next event of the history.
     let mut history = recording.history.iter();
-    trace.iter().enumerate().any(|(position, line)| match line.event() {
-        Some(TraceEvent::Asked(client)) => {
-            asks_node.insert(client.client(), start < position && line.node == Some(node));
-            false
+    for (position, line) in trace.iter().enumerate() {
+        match line.event() {
+            Some(TraceEvent::Asked(client)) => {
+                asks_node.insert(client.client(), start < position && line.node == Some(node));
+            }
+            Some(TraceEvent::Operation(client)) => {
+                let has_succeeded = matches!(
+                    history.next(),
+                    Some(HistoryEvent::Completed { completion: Completion::Ok(_), .. })
+                );
+                let has_asked_node = asks_node.remove(&Some(client.0)) == Some(true);
+                if has_asked_node && has_succeeded {
+                    return true;
+                }
+            }
+            _ => {}
         }
-        Some(TraceEvent::Operation(client)) => {
-            let has_succeeded =
-                matches!(history.next(), Some(HistoryEvent::Completed { completion: Completion::Ok(_), .. }));
-            asks_node.remove(&Some(client.0)) == Some(true) && has_succeeded
-        }
-        _ => false,
-    })
+    }
+    false
 }

@@ -23,14 +23,16 @@ pub(super) fn diagnosis(
 ) -> Option<Diagnosis<'static>> {
     let trace = &recording.trace;
     // If no client ever receives data, the clients get their answers in a way that the trace does not show.
-    trace.iter().find(|line| brings_data(line))?;
+    if !trace.iter().any(brings_data) {
+        return None;
+    }
     // A subscriber or a consumer may have received its entries before the operation began.
     let may_be_ahead = Kind::of(found.property).is_some_and(|kind| kind.row().delivers);
     let mut first = None;
     for operation in operations {
         let during = operation.began..operation.ended.unwrap_or(0);
-        let is_ahead =
-            may_be_ahead && (!operation.is_update || operation.is_take && !operation.returned.is_empty());
+        let receives_entries = !operation.is_update || (operation.is_take && !operation.returned.is_empty());
+        let is_ahead = may_be_ahead && receives_entries;
         if operation.answer.is_some() && !is_ahead && is_silent(trace, operation, during.clone()) {
             first = first.or_else(|| describe(trace, operation, during));
             operation.node = None;
@@ -50,11 +52,12 @@ fn is_about_client(operation: &Operation, line: &TraceLine) -> bool {
     line.event().is_some_and(|event| event.client() == Some(operation.client.0))
 }
 
+/// Whether the client sent a request, but certainly received nothing at the lines `during`.
 fn is_silent(trace: &[TraceLine], operation: &Operation, during: Range<usize>) -> bool {
-    // A trace that has reached its limit of lines says so in a note.
     let may_be_data = |line: &TraceLine| {
-        is_about_client(operation, line) && brings_data(line)
-            || matches!(line.event(), Some(TraceEvent::Note(Note::Other(_))))
+        // A trace that has reached its limit of lines says so in a note, and may then have omitted the data.
+        let may_hide_lines = matches!(line.event(), Some(TraceEvent::Note(Note::Other(_))));
+        may_hide_lines || (is_about_client(operation, line) && brings_data(line))
     };
     operation.asked.is_some() && !trace[during].iter().any(may_be_data)
 }
@@ -63,10 +66,10 @@ fn is_silent(trace: &[TraceLine], operation: &Operation, during: Range<usize>) -
 fn describe(trace: &[TraceLine], operation: &Operation, during: Range<usize>) -> Option<Diagnosis<'static>> {
     let (asked, node) = operation.asked?;
     let client = operation.client.0;
-    let starts =
+    let is_start_of_node =
         |line: &TraceLine| matches!(line.record, Some(Record::Booted { node: at, .. }) if at == node);
     let end = trace[..asked].iter().rposition(|line| ends_process(line, node));
-    let was_down = end.is_some_and(|end| !trace[end..during.end].iter().any(starts));
+    let was_down = end.is_some_and(|end| !trace[end..during.end].iter().any(is_start_of_node));
     let prints = during.rev().filter_map(|line| match trace[line].event()? {
         TraceEvent::ClientPrint { text, .. }
             if is_about_client(operation, &trace[line]) && !text.is_empty() =>

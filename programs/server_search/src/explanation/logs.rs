@@ -5,6 +5,7 @@ use seaworthy_engine::base::collections::shared_sort::SharedSort;
 use seaworthy_engine::engine::trace::{TraceEvent, TraceLine};
 use seaworthy_log_parsers::log_template::template;
 use seaworthy_log_parsers::{is_alarm, printable};
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The most lines that are chosen because they name a value.
@@ -27,7 +28,10 @@ const PLAIN_FIELDS: [&str; 7] = ["ts", "t", "time", "timestamp", "@timestamp", "
 // Lines with a lower rank are shown first. These are added to a line's rank.
 const RANK_PER_OCCURRENCE: usize = 2;
 const RANK_OF_OTHER_NODE: usize = 3;
+const RANK_WITHOUT_ALARM: usize = 1;
 const RANK_BEFORE_CONFLICT: usize = 6;
+/// The whole rank of a line that names one of the failure's values.
+const RANK_WITH_VALUE: usize = 0;
 
 /// The lines of one node that have the same template.
 #[derive(Default)]
@@ -50,10 +54,10 @@ pub(super) fn rare_lines(
 ) -> Vec<usize> {
     let mut patterns = BTreeMap::<_, Pattern>::new();
     let mut usual = BTreeSet::new();
-    let mut in_all = BTreeMap::<String, usize>::new();
+    let mut occurrences = BTreeMap::<String, usize>::new();
     for (line, text) in texts {
         let words = template(text);
-        *in_all.entry(words.clone()).or_default() += 1;
+        *occurrences.entry(words.clone()).or_default() += 1;
         if *line < serving {
             usual.insert(words);
         } else if !usual.contains(&words) {
@@ -61,30 +65,40 @@ pub(super) fn rare_lines(
             *pattern = Pattern { count: pattern.count + 1, last: *line };
         }
     }
-    let rare = patterns.iter().filter(|(_, pattern)| pattern.count <= REPETITIONS_MAX);
-    let mut ranked = Vec::from_iter(rare.map(|((words, node), pattern)| {
-        let is_elsewhere = !nodes.is_empty() && !node.is_some_and(|node| nodes.contains(&node));
-        let text = texts[texts.partition_point(|(line, _)| *line < pattern.last)].1;
-        let rank = RANK_PER_OCCURRENCE * in_all[words]
-            + RANK_OF_OTHER_NODE * usize::from(is_elsewhere)
-            + usize::from(!is_alarm(text))
-            + RANK_BEFORE_CONFLICT * usize::from(pattern.last < conflict);
-        // Among lines of equal rank, the latest comes first.
-        (rank, usize::MAX - pattern.last)
-    }));
-    let with_value = texts.iter().rev().filter(|(_, text)| values.iter().any(|value| text.contains(value)));
-    ranked.extend(with_value.take(WITH_VALUE_MAX).map(|(line, _)| (0, usize::MAX - line)));
-    ranked.sort_shared();
-    let mut seen = BTreeSet::new();
-    let mut steps = BTreeMap::<u64, usize>::new();
-    let is_new = |line: &usize| {
-        let text = texts[texts.partition_point(|(other, _)| other < line)].1;
-        let count = steps.entry(trace[*line].step).or_default();
-        let is_new = *count < LINES_PER_STEP && seen.insert(template(text));
-        *count += usize::from(is_new);
-        is_new
+    let text_at = |line: usize| {
+        let (_, text) = texts[texts.partition_point(|(other, _)| *other < line)];
+        text
     };
-    ranked.into_iter().map(|(_, line)| usize::MAX - line).filter(is_new).collect()
+
+    // Among lines of equal rank, the latest comes first.
+    let mut ranked = Vec::new();
+    for ((words, node), pattern) in &patterns {
+        if REPETITIONS_MAX < pattern.count {
+            continue;
+        }
+        let is_elsewhere = !nodes.is_empty() && !node.is_some_and(|node| nodes.contains(&node));
+        let rank = RANK_PER_OCCURRENCE * occurrences[words]
+            + RANK_OF_OTHER_NODE * usize::from(is_elsewhere)
+            + RANK_WITHOUT_ALARM * usize::from(!is_alarm(text_at(pattern.last)))
+            + RANK_BEFORE_CONFLICT * usize::from(pattern.last < conflict);
+        ranked.push((rank, Reverse(pattern.last)));
+    }
+    let with_value = texts.iter().rev().filter(|(_, text)| values.iter().any(|value| text.contains(value)));
+    ranked.extend(with_value.take(WITH_VALUE_MAX).map(|(line, _)| (RANK_WITH_VALUE, Reverse(*line))));
+    ranked.sort_shared();
+
+    // Keep one line for each template, and only a few from each step.
+    let mut chosen = Vec::new();
+    let mut chosen_templates = BTreeSet::new();
+    let mut chosen_per_step = BTreeMap::<u64, usize>::new();
+    for (_, Reverse(line)) in ranked {
+        let count = chosen_per_step.entry(trace[line].step).or_default();
+        if *count < LINES_PER_STEP && chosen_templates.insert(template(text_at(line))) {
+            *count += 1;
+            chosen.push(line);
+        }
+    }
+    chosen
 }
 
 /// The last `count` of these lines that have different templates.
@@ -123,6 +137,7 @@ fn without_time(text: &str) -> String {
     let words = Vec::from_iter(text.split(' '));
     let is_digit = |c: char| c.is_ascii_digit();
     let is_clock = |word: &&str| word.matches(':').count() >= 2 && word.matches(is_digit).count() >= 6;
+    // A time of day among the first few words is dropped, together with the date before it.
     let Some(clock) = words.iter().take(6).position(is_clock) else { return text.to_owned() };
     let is_of_date = |word: &str| word.contains(is_digit) || MONTHS.split(' ').any(|month| month == word);
     let kept = words[..clock].iter().filter(|word| !is_of_date(word)).chain(&words[clock + 1..]);

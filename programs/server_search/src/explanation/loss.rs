@@ -27,21 +27,25 @@ impl Case<'_> {
     /// recording shows that.
     pub(super) fn loss(&self, missed: &Missed) -> Option<LossAccount> {
         let trail = &missed.trail;
-        let mut told = LossAccount::default();
+        let mut account = LossAccount::default();
         // The server may also have written the value in a form that can't be recognized, so its other writes count too.
-        let others = match trail.value.is_some() && missed.proof.is_update {
-            true => {
-                Trail::of_writes(self.recording, missed.proof, missed.node, missed.line, self.line).copies
-            }
-            false => Vec::new(),
+        let other_writes = if trail.value.is_some() && missed.proof.is_update {
+            Trail::of_writes(self.recording, missed.proof, missed.node, missed.line, self.line).copies
+        } else {
+            Vec::new()
         };
         if trail.copies.is_empty() {
-            return self.loss_from_memory(missed).filter(|_| !trail.packets.is_empty() && others.is_empty());
+            let was_only_in_memory = !trail.packets.is_empty() && other_writes.is_empty();
+            return if was_only_in_memory { self.loss_from_memory(missed) } else { None };
         }
         let lost = Vec::from_iter(trail.nodes().into_iter().filter_map(|node| trail.loss_at(node)));
-        let at = |node: NodeId| lost.iter().find(|copy| copy.node == node);
-        let is_cause = at(self.node).is_some() || lost.len() == trail.nodes().len();
-        let copy = at(missed.node).or(at(self.node)).or(lost.last()).filter(|_| is_cause)?;
+        let lost_at = |node: NodeId| lost.iter().find(|copy| copy.node == node);
+        let explains_answer = lost_at(self.node).is_some() || lost.len() == trail.nodes().len();
+        if !explains_answer {
+            return None;
+        }
+        // Prefer the copy of the node that acknowledged the update.
+        let copy = lost_at(missed.node).or(lost_at(self.node)).or(lost.last())?;
         let is_hidden_copy = |other: &CopyLife| {
             other.on_disk().is_some_and(|at| at < missed.line)
                 && trail.copies.iter().all(|seen| seen.path != other.path)
@@ -51,22 +55,23 @@ impl Case<'_> {
         let may_have_moved = trail.value.is_none()
             && file_call(&self.trace[gone]).is_some()
             && keeps_writes(self.recording, copy.node, missed.line..=gone, self.line);
-        if others.iter().any(is_hidden_copy) || may_have_moved {
+        if other_writes.iter().any(is_hidden_copy) || may_have_moved {
             return None;
         }
-        let destruction = self.destruction(trail, copy, gone, &mut told.lines)?;
-        told.is_by_fault = file_call(&self.trace[gone]).is_none();
-        told.sentences.push(self.acknowledgement(missed, copy, &mut told.lines));
+        let destruction = self.destruction(trail, copy, gone, &mut account.lines)?;
+        account.is_by_fault = file_call(&self.trace[gone]).is_none();
+        account.sentences.push(self.acknowledgement(missed, copy, &mut account.lines));
         let reached = trail.value.and_then(|value| self.nodes_reached(value, usize::MAX));
         if reached.is_some_and(|nodes| nodes.iter().all(|node| *node == copy.node)) {
-            told.sentences.push("The value never reached another node.".to_owned());
+            account.sentences.push("The value never reached another node.".to_owned());
         }
-        told.sentences.push(destruction);
-        let others = Vec::from_iter(lost.iter().map(|it| it.node).filter(|node| *node != copy.node));
-        if !others.is_empty() {
-            told.sentences.push(format!("{} lost it too.", list_nodes(others.into_iter())));
+        account.sentences.push(destruction);
+        let other_losers =
+            Vec::from_iter(lost.iter().map(|other| other.node).filter(|node| *node != copy.node));
+        if !other_losers.is_empty() {
+            account.sentences.push(format!("{} lost it too.", list_nodes(other_losers.into_iter())));
         }
-        Some(told)
+        Some(account)
     }
 
     /// Explains the loss of a value that was never written to any file.
@@ -101,49 +106,64 @@ impl Case<'_> {
         let spared = trail.at(lost.node).filter_map(|copy| copy.spared).find(|line| *line < answer);
         let failed = self.failed_sync(lost, gone);
         lines.extend(failed);
-        match (failed.map(|line| (line, self.time(line))), spared) {
-            (Some((failed, at)), _) if failed < answer => {
+        if let Some(failed) = failed {
+            let at = self.time(failed);
+            return if failed < answer {
                 format!("{wrote}. The sync of that file failed at {at}, but {node} {answered} anyway.")
-            }
-            (Some((_, at)), _) => {
+            } else {
                 format!("{wrote}, and {who}{answered}. The sync of that file failed at {at}.")
-            }
-            _ if safe.contains(&lost.node) => {
-                let synced =
-                    trail.at(lost.node).rfind(|copy| copy.synced.is_some()).filter(|_| lost.synced.is_none());
-                let Some((other, gone)) = synced.and_then(|copy| Some((copy.path, copy.gone?))) else {
-                    return format!("{wrote}, and synced it.");
-                };
-                lines.push(gone);
-                let at = self.time(gone);
-                format!(
-                    "The copy that {} had synced in {other} was gone at {at}. {wrote}, without a sync.",
-                    lost.node
-                )
-            }
-            // Later syncs change nothing about a copy that has survived a power loss, so the recording does not show
-            // whether it was synced.
-            (_, Some(spared)) => {
-                format!("{wrote}, and still had it after the power loss at {}.", self.time(spared))
-            }
-            _ if !safe.is_empty() => {
-                format!(
-                    "{wrote}, but only {} had synced it when {node} {answered}.",
-                    list_nodes(safe.into_iter())
-                )
-            }
-            _ if trail.at(lost.node).all(|copy| answer <= copy.written) => {
-                format!("{wrote} only after {node} had {answered}.")
-            }
-            _ if ends < answer && *node == lost.node => format!(
-                "{wrote}, and its process ended ({how}) before a sync. After its restart, {node} {answered}, still before any sync."
-            ),
-            _ => format!("{wrote}, and {who}{answered} before any sync."),
+            };
         }
+        if safe.contains(&lost.node) {
+            return self.loss_despite_sync(trail, lost, &wrote, lines);
+        }
+        // Don't speak of syncs here. They change nothing about a copy that has survived a power loss, so the recording
+        // does not show them.
+        if let Some(spared) = spared {
+            return format!("{wrote}, and still had it after the power loss at {}.", self.time(spared));
+        }
+        if !safe.is_empty() {
+            let synced_by = list_nodes(safe.into_iter());
+            return format!("{wrote}, but only {synced_by} had synced it when {node} {answered}.");
+        }
+        if trail.at(lost.node).all(|copy| answer <= copy.written) {
+            return format!("{wrote} only after {node} had {answered}.");
+        }
+        if ends < answer && *node == lost.node {
+            return format!(
+                "{wrote}, and its process ended ({how}) before a sync. After its restart, {node} {answered}, still before any sync."
+            );
+        }
+        format!("{wrote}, and {who}{answered} before any sync.")
+    }
+
+    /// Completes the sentence that begins with `wrote`, for a node that had synced the `lost` copy or an earlier one.
+    fn loss_despite_sync(
+        &self,
+        trail: &Trail,
+        lost: &CopyLife,
+        wrote: &str,
+        lines: &mut Vec<usize>,
+    ) -> String {
+        if lost.synced.is_none()
+            && let Some(synced) = trail.at(lost.node).rfind(|copy| copy.synced.is_some())
+            && let Some(gone) = synced.gone
+        {
+            lines.push(gone);
+            let at = self.time(gone);
+            return format!(
+                "The copy that {} had synced in {} was gone at {at}. {wrote}, without a sync.",
+                lost.node, synced.path
+            );
+        }
+        format!("{wrote}, and synced it.")
     }
 
     /// The line of the failed sync that should have put this copy on the disk, if there is one.
     fn failed_sync(&self, copy: &CopyLife, gone: usize) -> Option<usize> {
+        if copy.on_disk().is_some() {
+            return None;
+        }
         let is_own = |target: &SyncTarget| match target {
             SyncTarget::Path(path) => path == copy.path || path == copy.last_path,
             _ => false,
@@ -156,7 +176,7 @@ impl Case<'_> {
             Some(TraceEvent::Fault(HostFaultEvent::SyncFails(target))) => is_own(target),
             _ => false,
         };
-        since_sync.find(fails).filter(|_| copy.on_disk().is_none())
+        since_sync.find(fails)
     }
 
     /// Says what destroyed a node's last copy at the line `gone`. Returns `None` if that line does not explain it.
@@ -186,12 +206,12 @@ impl Case<'_> {
             Some(TraceEvent::Ended(Ending::PowerLoss)) => {
                 let mut undone =
                     losses(trace, gone).filter(|(_, loss)| takes_file_away(loss, copy.last_path));
-                match undone.next().filter(|_| copy.synced.is_some()) {
-                    Some((line, loss)) => {
+                match undone.next() {
+                    Some((line, loss)) if copy.synced.is_some() => {
                         lines.push(line);
                         format!("But {}", not_synced(node, loss, &at))
                     }
-                    None => format!("The power loss at {at} destroyed it."),
+                    _ => format!("The power loss at {at} destroyed it."),
                 }
             }
             _ => return None,
@@ -223,20 +243,20 @@ impl Case<'_> {
         end: usize,
         lines: &mut Vec<usize>,
     ) -> Option<String> {
-        let mut crashes = lossy_crashes(self.trace, copy.node, copy.written..end);
-        let (crash, line, loss) = crashes.find_map(|crash| {
+        for crash in lossy_crashes(self.trace, copy.node, copy.written..end) {
             let since_write =
                 self.trace[copy.written..crash].iter().filter(|line| line.node == Some(copy.node));
             let calls = Vec::from_iter(since_write.filter_map(file_call));
-            let (line, loss) = losses(self.trace, crash).find(|(_, loss)| {
-                let Loss::Rename { path, to } = loss else { return false };
+            for (line, loss) in losses(self.trace, crash) {
+                let Loss::Rename { path, to } = loss else { continue };
                 let rename = FileCall::Rename { path: path.clone(), to: to.clone() };
-                is_within(copy.last_path, path) && calls.contains(&&rename)
-            })?;
-            Some((crash, line, loss))
-        })?;
-        lines.extend([crash, line]);
-        Some(not_synced(copy.node, loss, &self.time(crash)))
+                if is_within(copy.last_path, path) && calls.contains(&&rename) {
+                    lines.extend([crash, line]);
+                    return Some(not_synced(copy.node, loss, &self.time(crash)));
+                }
+            }
+        }
+        None
     }
 }
 

@@ -39,7 +39,15 @@ struct Narrative<'a> {
     trace: &'a [TraceLine],
     exchanges: Exchanges<'a>,
     found: &'a FoundViolation,
-    steps: Vec<(Time, Rank, String)>,
+    steps: Vec<Step>,
+}
+
+struct Step {
+    at: Time,
+    rank: Rank,
+    text: String,
+    /// How many steps were added before this one, which breaks ties.
+    position: usize,
 }
 
 /// Returns one line per step, or `None` if the fault may be a coincidence because no other run confirms it and it hit
@@ -56,20 +64,24 @@ pub(super) fn steps(
     if work.is_none() && !faults.is_confirmed && !faults.lost_writes {
         return None;
     }
-    let mut story = Narrative { recording, trace, exchanges, found, steps: Vec::new() };
+    let mut narrative = Narrative { recording, trace, exchanges, found, steps: Vec::new() };
     if let Some(work) = work {
-        story.add_work(work, faults.last);
+        narrative.add_work(work, faults.last);
     }
     for at in &faults.earlier {
-        story.add_fault(*at, faults.lost_writes);
+        narrative.add_fault(*at, faults.lost_writes);
     }
-    match work.and_then(|work| Some((work.call?, work.call?.interruption?))) {
-        Some((call, (at, fault))) if at == faults.last => story.add_interruption(call, at, fault),
-        _ => story.add_fault(faults.last, faults.lost_writes),
+    if let Some(Work { call: Some(call), .. }) = work
+        && let Some((at, fault)) = call.interruption
+        && at == faults.last
+    {
+        narrative.add_interruption(call, at, fault);
+    } else {
+        narrative.add_fault(faults.last, faults.lost_writes);
     }
-    story.add_restart(faults.last, &lines);
-    story.add_failed_request(faults.last, work.and_then(|work| work.request));
-    Some(story.into_lines()).filter(|lines| !lines.is_empty())
+    narrative.add_restart(faults.last, &lines);
+    narrative.add_failed_request(faults.last, work.and_then(|work| work.request));
+    Some(narrative.into_lines()).filter(|lines| !lines.is_empty())
 }
 
 /// The lines at which a fault strikes at this time.
@@ -109,7 +121,7 @@ fn last_file_calls<'a>(earlier: &'a [TraceLine], end: &TraceLine) -> Vec<&'a Tra
 
 impl Narrative<'_> {
     fn add(&mut self, at: Time, rank: Rank, text: &str) {
-        self.steps.push((at, rank, printable(text, TEXT_MAX)));
+        self.steps.push(Step { at, rank, text: printable(text, TEXT_MAX), position: self.steps.len() });
     }
 
     fn add_call(&mut self, call: &Exchange, rank: Rank) {
@@ -130,10 +142,13 @@ impl Narrative<'_> {
             self.add_answer(request, Rank::Context);
         }
         let mut calls = self.exchanges.calls_of(work, at);
-        let central = work.call.or_else(|| calls.iter().copied().rfind(|it| it.at <= at));
-        let repeats_central = |call: &Exchange| central.is_some_and(|it| it.request == call.request);
-        calls.retain(|it| Effect::Read < it.effect || repeats_central(it));
-        calls.retain(|it| central.is_none_or(|central| central.number != it.number));
+        // The central call is the one that the fault hit, or else the last one before the fault.
+        let central = work.call.or_else(|| calls.iter().copied().rfind(|call| call.at <= at));
+        let is_central = |call: &Exchange| central.is_some_and(|central| central.number == call.number);
+        let repeats_central =
+            |call: &Exchange| central.is_some_and(|central| central.request == call.request);
+        let may_write = |call: &Exchange| Effect::Read < call.effect;
+        calls.retain(|call| !is_central(call) && (may_write(call) || repeats_central(call)));
         let (before, after) = calls.split_at(calls.partition_point(|it| it.at <= at));
         for call in &before[before.len().saturating_sub(CALLS_MAX)..] {
             self.add_call(call, Rank::Consequence);
@@ -186,8 +201,13 @@ impl Narrative<'_> {
         for line in file_calls.unwrap_or_default() {
             self.add(line.at, Rank::Consequence, &line_with_names(line, &line.text, names));
         }
-        texts.iter().for_each(|text| self.add(at, Rank::Essential, text));
-        let crashes = lines.into_iter().filter(|line| tells_losses && is_lossy_crash(trace, *line));
+        for text in &texts {
+            self.add(at, Rank::Essential, text);
+        }
+        if !tells_losses {
+            return;
+        }
+        let crashes = lines.into_iter().filter(|line| is_lossy_crash(trace, *line));
         let losses = crashes.flat_map(|crash| telling_losses(trace, crash, &self.found.detail));
         for (line, _) in Vec::from_iter(losses.take(LOSSES_MAX)) {
             self.add(at, Rank::Essential, &line_with_names(&trace[line], &trace[line].text, names));
@@ -231,8 +251,11 @@ impl Narrative<'_> {
         let is_of_tester = |line: &&TraceLine| line.node.is_some() && line.node == self.found.node;
         let is_start =
             |line: &&TraceLine| matches!(line.event(), Some(TraceEvent::Test(TestEvent::Began { .. })));
-        let start = self.trace.iter().filter(is_of_tester).rfind(is_start);
-        let Some(start) = start.filter(|_| self.found.property.custom_name().is_some()) else { return };
+        let is_failed_test = self.found.property.custom_name().is_some();
+        if !is_failed_test {
+            return;
+        }
+        let Some(start) = self.trace.iter().filter(is_of_tester).rfind(is_start) else { return };
         let requests = self.exchanges.all.iter().rev().take_while(|it| start.at.max(fault_at) <= it.at);
         let mut own = requests.filter(|it| Some(it.caller) == start.node && Some(*it) != told);
         let Some(request) = own.find(|it| is_error_reply(&it.reply)) else { return };
@@ -245,11 +268,12 @@ impl Narrative<'_> {
         self.add_answer(request, Rank::Consequence);
     }
 
+    /// Keeps the most important steps, and prints them in chronological order.
     fn into_lines(self) -> Vec<String> {
-        let mut steps = Vec::from_iter(self.steps.into_iter().enumerate());
-        steps.sort_shared_by_key(|(position, (_, rank, _))| (*rank, *position));
+        let mut steps = self.steps;
+        steps.sort_shared_by_key(|step| (step.rank, step.position));
         steps.truncate(STEPS_MAX);
-        steps.sort_shared_by_key(|(position, (at, ..))| (*at, *position));
-        steps.into_iter().map(|(_, (at, _, text))| format!("{:>9}  {text}", seconds(at))).collect()
+        steps.sort_shared_by_key(|step| (step.at, step.position));
+        steps.into_iter().map(|step| format!("{:>9}  {}", seconds(step.at), step.text)).collect()
     }
 }

@@ -31,8 +31,10 @@ pub(super) fn notes(
         Vec::from_iter(conclusion)
     };
     let output = &report.evidence().output;
-    let quoted = String::from_iter(output.iter().map(|line| format!("\n> {line}")));
-    notes.extend((!output.is_empty()).then(|| format!("The end of the test's output:{quoted}")));
+    if !output.is_empty() {
+        let quoted = String::from_iter(output.iter().map(|line| format!("\n> {line}")));
+        notes.push(format!("The end of the test's output:{quoted}"));
+    }
     notes
 }
 
@@ -41,7 +43,9 @@ pub(super) fn circumstances(report: &RunReport, recording: &Recording) -> Vec<St
     let advised = ADVICE_ON_MARKS.iter().filter(|(mark, ..)| report.reached.marks.contains_key(*mark));
     let mut notes = Vec::from_iter(advised.map(|(.., advice)| (*advice).to_owned()));
     let settings = recording.settings.join(", ");
-    notes.extend((!settings.is_empty()).then(|| format!("Settings for this run: {settings}.")));
+    if !settings.is_empty() {
+        notes.push(format!("Settings for this run: {settings}."));
+    }
     notes.extend(lasting_errors::notes(report.evidence()));
     notes.extend(client_errors::note(report, recording));
     notes.extend(recording.needed_faults.iter().cloned().chain(omission(recording)));

@@ -55,6 +55,7 @@ pub(super) fn operations(recording: &Recording, wanted: &[OperationId]) -> Vec<O
     };
     // The lines of clients correspond to the events of the history, in the same order.
     let lines = (0..trace.len()).filter(|line| trace[*line].node.is_none() && trace[*line].record.is_none());
+    // Each operation comes with the text of its command.
     let mut found: Vec<(Operation, &str)> = Vec::new();
     for (line, event) in lines.zip(&recording.history) {
         match event {
@@ -84,8 +85,10 @@ pub(super) fn operations(recording: &Recording, wanted: &[OperationId]) -> Vec<O
                 own.asked = last_attempt(recording, own, line);
                 let sender = last_sender(recording, own, line);
                 own.node = sender.or(own.asked).map(|(_, node)| node);
-                own.answer_left =
-                    Some(sender.filter(|_| !is_of_subscription(command)).map_or(line, |(sent, _)| sent + 1));
+                own.answer_left = match sender {
+                    Some((sent, _)) if !is_of_subscription(command) => Some(sent + 1),
+                    _ => Some(line),
+                };
                 own.ended = Some(line);
                 if let Completion::Ok(answer) = completion {
                     own.answer = Some(answer_words(command, answer));
@@ -98,8 +101,14 @@ pub(super) fn operations(recording: &Recording, wanted: &[OperationId]) -> Vec<O
     for (open, _) in found.iter_mut().filter(|(own, _)| own.ended.is_none()) {
         open.asked = last_attempt(recording, open, trace.len());
     }
-    let take = |id: &OperationId| Some(found.swap_remove(found.iter().position(|(own, _)| own.id == *id)?).0);
-    wanted.iter().filter_map(take).collect()
+    let mut ordered = Vec::new();
+    for id in wanted {
+        if let Some(position) = found.iter().position(|(operation, _)| operation.id == *id) {
+            let (operation, _) = found.swap_remove(position);
+            ordered.push(operation);
+        }
+    }
+    ordered
 }
 
 /// The line and the node of the last attempt before the line `end`.
@@ -116,7 +125,12 @@ fn ambiguous_values(recording: &Recording) -> BTreeSet<u64> {
     for event in &recording.history {
         let HistoryEvent::Invoked { command, .. } = event else { continue };
         let CommandValues { stored, keys } = CommandValues::of(command);
-        ambiguous.extend(stored.into_iter().filter(|value| !seen.insert(*value)));
+        for value in stored {
+            let is_new = seen.insert(value);
+            if !is_new {
+                ambiguous.insert(value);
+            }
+        }
         ambiguous.extend(keys.iter().filter_map(|key| key.parse::<u64>().ok()));
     }
     ambiguous

@@ -27,7 +27,11 @@ pub(super) fn cut_short(trace: &[TraceLine], needs: &Needs) -> Option<String> {
     let stall = &trace[stall];
     let end = &trace[end];
     let node = end.node?;
-    let place = &begun(stall).filter(|_| faults.earlier.contains(&stall.at))?.place;
+    let is_stall_needed = faults.earlier.contains(&stall.at);
+    if !is_stall_needed {
+        return None;
+    }
+    let place = &begun(stall)?.place;
     Some(format!(
         "When the process of {node} ended at {} ({}), one of its threads had been stalled since {} at \
          {place}, while the others kept running.",
@@ -37,6 +41,7 @@ pub(super) fn cut_short(trace: &[TraceLine], needs: &Needs) -> Option<String> {
     ))
 }
 
+/// The stall that begins at this line, if any.
 fn begun(line: &TraceLine) -> Option<&Stall> {
     if let Some(TraceEvent::Note(Note::StallBegins { stall, .. })) = line.event() {
         Some(stall)

@@ -76,24 +76,19 @@ impl<'a> Trail<'a> {
         answered: usize,
         end: usize,
     ) -> Self {
-        let first = operation.asked.filter(|_| operation.is_update).map_or(0, |(line, _)| line);
-        let is_wanted = |line, at, copy: &FileCopy| {
-            at == node && (first..answered).contains(&line) && copy.value.is_none()
+        let first_line = match operation.asked {
+            Some((line, _)) if operation.is_update => line,
+            _ => 0,
+        };
+        let is_wanted = |line, writer, copy: &FileCopy| {
+            writer == node && (first_line..answered).contains(&line) && copy.value.is_none()
         };
         let mut copies = lives(recording, end, &is_wanted);
-        // A copy that is synced as soon as it appears may stem from the sync of an earlier write.
-        copies.retain(|copy| copy.synced != Some(copy.written) || !operation.is_update);
-        if !operation.is_update {
-            // If some files are synced while clients work, then a file that is never synced holds no data. It may be a
-            // text log, for example.
-            let first = recording.trace.iter().position(|line| line.node.is_none() && line.record.is_none());
-            let synced = copies.iter().filter(|copy| copy.synced.is_some() && first < Some(copy.written));
-            let with_syncs = SortedSet::from_iter(synced.map(|copy| copy.last_path));
-            let is_pending =
-                |copy: &CopyLife| [copy.on_disk(), copy.gone].iter().flatten().all(|line| answered < *line);
-            copies.retain(|copy| {
-                is_pending(copy) && (with_syncs.is_empty() || with_syncs.contains(&copy.last_path))
-            });
+        if operation.is_update {
+            // Leave out a copy that is synced as soon as it appears, because it may stem from the sync of an earlier write.
+            copies.retain(|copy| copy.synced != Some(copy.written));
+        } else {
+            keep_unsynced_data(&mut copies, recording, answered);
         }
         Self { name: operation.command.clone(), value: None, packets: Vec::new(), copies }
     }
@@ -118,6 +113,21 @@ impl<'a> Trail<'a> {
         }
         nodes
     }
+}
+
+/// Keeps the `copies` in data files that were neither on the disk nor gone at the line `answered`.
+fn keep_unsynced_data(copies: &mut Vec<CopyLife<'_>>, recording: &Recording, answered: usize) {
+    // If some files are synced while clients work, then a file that is never synced holds no data. It may be a text log,
+    // for example.
+    let first_operation =
+        recording.trace.iter().position(|line| line.node.is_none() && line.record.is_none());
+    let synced = copies.iter().filter(|copy| copy.synced.is_some() && first_operation < Some(copy.written));
+    let synced_files = SortedSet::from_iter(synced.map(|copy| copy.last_path));
+    copies.retain(|copy| {
+        let is_pending = [copy.on_disk(), copy.gone].iter().flatten().all(|line| answered < *line);
+        let holds_data = synced_files.is_empty() || synced_files.contains(&copy.last_path);
+        is_pending && holds_data
+    });
 }
 
 /// Whether `node` has written anything at these lines that it can still read at the line `end`.
@@ -175,7 +185,8 @@ fn lives<'a>(
             }
             if !copy.is_readable {
                 life.gone.get_or_insert(line);
-            } else if life.gone.take().is_some() {
+            } else if life.gone.is_some() {
+                life.gone = None;
                 life.back = loses_power.then_some(line);
             }
         }
