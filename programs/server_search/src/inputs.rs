@@ -18,6 +18,13 @@ use std::path::Path;
 /// The most paths in one sentence.
 const NAMED_MAX: usize = 8;
 
+/// The most characters that are shown of a path, and of a processor's name.
+const PATH_LENGTH_MAX: usize = 300;
+const PROCESSOR_LENGTH_MAX: usize = 100;
+
+/// The length of an image's id, which is a SHA-256 in hexadecimal.
+const SHA_256_DIGITS: usize = 64;
+
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Inputs {
     /// The processor model.
@@ -72,24 +79,36 @@ impl Inputs {
         // Another user has the same image in another cache.
         let read = repetition.inputs.iter();
         let caches: BTreeMap<_, _> =
-            tree_of(read.filter_map(|path| in_image(path)).map(|(cache, id, _)| (id, cache)));
-        moves.extend(self.files.keys().filter_map(|path| {
-            let (_, id, name) = in_image(path)?;
-            Some((path.clone(), format!("{}/{id}/{name}", caches.get(id)?)))
-        }));
-        // Version 0.1.4 saved the system file as one of the ordinary files.
-        if let Some(file) = system_file(repetition, Version::New)
-            && self.system.is_none()
-            && !self.files.contains_key(file)
-            && let Some(saved) =
-                self.files.keys().find(|path| Path::new(path).file_name() == Path::new(file).file_name())
+            tree_of(read.filter_map(|path| in_image(path)).map(|file| (file.image_id, file.cache)));
+        for path in self.files.keys() {
+            if let Some(ImageFile { image_id, name, .. }) = in_image(path)
+                && let Some(cache) = caches.get(image_id)
+            {
+                moves.insert(path.clone(), format!("{cache}/{image_id}/{name}"));
+            }
+        }
+        if self.system.is_none()
+            && let Some(file) = system_file(repetition, Version::New)
         {
-            let below = |path: &String| {
-                Some(beside(file, Path::new(path).strip_prefix(Path::new(saved).parent()?).ok()?.to_str()?))
-            };
-            moves.extend(self.files.keys().filter_map(|path| Some((path.clone(), below(path)?))));
+            moves.extend(self.moves_in_old_format(file));
         }
         moves
+    }
+
+    /// Version 0.1.4 saved the system file as one of the ordinary files. If that is now at the path `file`, the files in and
+    /// below its folder have moved with it.
+    fn moves_in_old_format(&self, file: &str) -> Vec<(String, String)> {
+        if self.files.contains_key(file) {
+            return Vec::new();
+        }
+        let saved_file =
+            self.files.keys().map(Path::new).find(|path| path.file_name() == Path::new(file).file_name());
+        let Some(saved_folder) = saved_file.and_then(Path::parent) else { return Vec::new() };
+        let moved = |path: &String| {
+            let relative = Path::new(path).strip_prefix(saved_folder).ok()?.to_str()?;
+            Some((path.clone(), beside(file, relative)))
+        };
+        self.files.keys().filter_map(moved).collect()
     }
 
     /// A sentence each for the files that have changed, gone or appeared. `is_other_run` says that the repetition took
@@ -109,14 +128,20 @@ impl Inputs {
             }
         }
         // Listing a folder looks at all its entries, whose sizes rarely matter. So these count only if the run differs.
-        for (saved, file) in self.systems(repetition).filter(|_| is_other_run) {
-            for (path, before) in saved.entries.iter().map(|(path, before)| (beside(file, path), before)) {
-                match stored_entry(moves.get(&path).filter(|_| in_image(&path).is_some()).unwrap_or(&path)) {
-                    now if now == *before => continue,
-                    Entry::Missing => gone.insert(path),
-                    _ if *before == Entry::Missing => new.insert(path),
-                    _ => changed.insert(path),
-                };
+        if is_other_run {
+            for (saved, file) in self.systems(repetition) {
+                for (path, before) in &saved.entries {
+                    let path = beside(file, path);
+                    let current_path =
+                        if in_image(&path).is_some() { moves.get(&path).unwrap_or(&path) } else { &path };
+                    let list = match stored_entry(current_path) {
+                        now if now == *before => continue,
+                        Entry::Missing => &mut gone,
+                        _ if *before == Entry::Missing => &mut new,
+                        _ => &mut changed,
+                    };
+                    list.insert(path);
+                }
             }
         }
         let lists = [("changed", changed), ("gone", gone), ("new", new)];
@@ -133,11 +158,17 @@ impl Inputs {
     }
 }
 
-/// The cache, the SHA-256 and the file of a path in [an unpacked image](seaworthy_wire::images).
-fn in_image(path: &str) -> Option<(&str, &str, &str)> {
+/// The parts of a path in [an unpacked image](seaworthy_wire::images).
+struct ImageFile<'a> {
+    cache: &'a str,
+    image_id: &'a str,
+    name: &'a str,
+}
+
+fn in_image(path: &str) -> Option<ImageFile<'_>> {
     let (folder, name) = path.rsplit_once('/')?;
-    let (cache, id) = folder.rsplit_once('/')?;
-    (id.len() == 64).then_some((cache, id, name))
+    let (cache, image_id) = folder.rsplit_once('/')?;
+    (image_id.len() == SHA_256_DIGITS).then_some(ImageFile { cache, image_id, name })
 }
 
 impl SystemInputs {
@@ -163,13 +194,17 @@ pub fn changed_inputs(
 ) -> Result<Vec<String>, ArtifactError> {
     let Some(saved) = saved_inputs(artifact)? else { return Ok(Vec::new()) };
     let is_other_run = fingerprint != artifact.result.run.fingerprint.0;
-    let [before, now] = [&saved.processor, &processor()].map(|name| printable(name, 100));
-    let processor_change = (is_other_run && before != now).then(|| {
-            format!("the processor was {before}, and is now {now}; programs may run different code depending on the processor")
-        });
-    let file_changes =
-        repetition.into_iter().flat_map(|repetition| saved.changed_files(repetition, is_other_run));
-    Ok(processor_change.into_iter().chain(file_changes).collect())
+    let [before, now] = [&saved.processor, &processor()].map(|name| printable(name, PROCESSOR_LENGTH_MAX));
+    let mut sentences = Vec::new();
+    if is_other_run && before != now {
+        sentences.push(format!(
+            "the processor was {before}, and is now {now}; programs may run different code depending on the processor"
+        ));
+    }
+    if let Some(repetition) = repetition {
+        sentences.extend(saved.changed_files(repetition, is_other_run));
+    }
+    Ok(sentences)
 }
 
 /// Where the saved run stalled a thread.
@@ -182,9 +217,13 @@ fn saved_inputs(artifact: &Artifact) -> Result<Option<Inputs>, ArtifactError> {
     if !path.exists() {
         return Ok(None);
     }
-    serde_json::from_reader(io::BufReader::new(File::open(&path).map_err(at(&path))?)).map(Some).map_err(
-        |error| ArtifactError::Malformed { path, line: error.line() as u64, reason: error.to_string() },
-    )
+    let file = File::open(&path).map_err(at(&path))?;
+    match serde_json::from_reader(io::BufReader::new(file)) {
+        Ok(inputs) => Ok(Some(inputs)),
+        Err(error) => {
+            Err(ArtifactError::Malformed { path, line: error.line() as u64, reason: error.to_string() })
+        }
+    }
 }
 
 /// What is at a path, in a form that can be saved. JSON can't represent a link whose target is not UTF-8.
@@ -216,7 +255,7 @@ fn beside(file: &str, path: &str) -> String {
 }
 
 fn listed<'a>(what: &str, paths: impl Iterator<Item = &'a String>) -> Option<String> {
-    let mut paths = Vec::from_iter(paths.map(|path| printable(path, 300)));
+    let mut paths = Vec::from_iter(paths.map(|path| printable(path, PATH_LENGTH_MAX)));
     if NAMED_MAX < paths.len() {
         let more = paths.split_off(NAMED_MAX).len();
         paths.push(format!("and {more} more"));

@@ -28,6 +28,7 @@ fn with_places(scenario: &Scenario, stalls: &[PlacedStall]) -> Scenario {
         let mut rule = FaultPointRule::named(if *is_short { SHORT_STALL } else { STALL });
         rule.node = Some(*node);
         rule.nth = Some(*nth);
+        // A rule for the same firing is replaced, whichever place it names.
         let known = rules.iter().position(|other| {
             let mut other = other.clone();
             other.place = None;
@@ -47,6 +48,7 @@ fn with_places(scenario: &Scenario, stalls: &[PlacedStall]) -> Scenario {
 /// same places as the failing run, and the first of them also has its seed.
 pub fn similar_run(scenario: &Scenario, seed: u64, stalls: &[PlacedStall], number: u64) -> (Scenario, u64) {
     let placed = with_places(scenario, stalls);
+    // Without any places to add, the first run would only repeat the failing one, so the seeds begin one later.
     let seed = seed.wrapping_add(number + u64::from(placed == *scenario));
     let mut similar = match number % 3 {
         0 => placed,
@@ -54,7 +56,9 @@ pub fn similar_run(scenario: &Scenario, seed: u64, stalls: &[PlacedStall], numbe
         _ => scenario.clone(),
     };
     // Every second run has another start, because the start decides who leads, and so what the faults hit.
-    if let Some(start) = similar.shared_start.as_mut().filter(|_| number % 2 == 1) {
+    if number % 2 == 1
+        && let Some(start) = &mut similar.shared_start
+    {
         start.seed ^= 1 + number % 8;
     }
     (similar, seed)

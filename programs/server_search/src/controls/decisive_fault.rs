@@ -48,7 +48,8 @@ pub(super) fn has_faults(scenario: &Scenario) -> bool {
 pub(super) fn needs(
     simulator: &Simulator,
     scenario: &Scenario,
-    (failed, recording): (&RunReport, &Recording),
+    failed: &RunReport,
+    recording: &Recording,
 ) -> Needs {
     let Some(found) = &failed.violation else { return Needs::Unknown };
     if !has_faults(scenario) {
@@ -64,29 +65,32 @@ pub(super) fn needs(
 /// The scenario with only the faults in its timeline, or `None` if it has no others anyway.
 fn without_random_faults(scenario: &Scenario) -> Option<Scenario> {
     let whole = Scenario { expect: Vec::new(), ..scenario.clone() };
-    let calm =
+    let without_random =
         Scenario { timeline: whole.timeline.clone(), ..whole.clone().without_faults(&[Purpose::Load]) };
-    (calm != whole).then_some(calm)
+    (without_random != whole).then_some(without_random)
 }
 
 impl ControlRuns<'_> {
     fn needs(&self, faults: &[ScheduledFault]) -> Option<Needs> {
-        let unscheduled = self.with_only(&[]);
-        let calm = without_random_faults(&unscheduled);
-        match self.outcome(calm.as_ref().unwrap_or(&unscheduled)) {
+        let only_random_faults = self.with_only(&[]);
+        // This is `None` if the scenario has no random faults, so that `only_random_faults` already has no fault at all.
+        let fault_free = without_random_faults(&only_random_faults);
+        match self.outcome(fault_free.as_ref().unwrap_or(&only_random_faults)) {
             Outcome::Fails => return Some(Needs::NoFault),
             Outcome::Differs => return None,
+            // The report already names the fault, so further runs would add nothing.
             Outcome::Passes if shows_destroying_fault(self.failed, self.recording) => return None,
             Outcome::Passes => {}
         }
-        match calm {
-            None => {}
-            Some(_) if faults.is_empty() => return Some(self.random_faults(&unscheduled)),
-            Some(_) => match self.outcome(&unscheduled) {
-                Outcome::Fails => return Some(self.random_faults(&unscheduled)),
+        let has_random_faults = fault_free.is_some();
+        if has_random_faults {
+            // Without scheduled faults, this would only repeat the failed run.
+            let outcome = if faults.is_empty() { Outcome::Fails } else { self.outcome(&only_random_faults) };
+            match outcome {
+                Outcome::Fails => return Some(self.random_faults(&only_random_faults)),
                 Outcome::Differs => return None,
                 Outcome::Passes => {}
-            },
+            }
         }
         let count = self.fewest_that_fail(faults)?;
         Some(Needs::Faults(self.needed_among(&faults[..count])))
@@ -104,18 +108,18 @@ impl ControlRuns<'_> {
         }
         let mut passing = 0;
         let mut failing = faults.len();
-        let mut how = Outcome::Fails;
+        let mut outcome_of_failing = Outcome::Fails;
         while passing + 1 < failing {
             let count = passing.midpoint(failing);
             match self.outcome(&self.with_only(&faults[..count])) {
                 Outcome::Passes => passing = count,
                 outcome => {
                     failing = count;
-                    how = outcome;
+                    outcome_of_failing = outcome;
                 }
             }
         }
-        (how == Outcome::Fails).then_some(failing)
+        (outcome_of_failing == Outcome::Fails).then_some(failing)
     }
 
     /// Narrows down which of the `faults` matter, given that the run fails with all of them and passes without the
@@ -130,12 +134,22 @@ impl ControlRuns<'_> {
         let is_confirmed = self.outcome_of(RunRequest::new(&alone, seed)) == Outcome::Fails;
 
         let candidates = Candidates::until(last.at, self.recording);
-        let is_tried = |fault: &&ScheduledFault| !is_confirmed && candidates.disk_faults.contains(&fault.at);
-        let tried = before.iter().rev().filter(is_tried).take(EARLIER_FAULTS_MAX).map(|fault| fault.at);
-        let mut earlier = Vec::from_iter(tried.filter(|at| {
-            self.outcome(&self.with_only(faults.iter().filter(|fault| fault.at != *at))) == Outcome::Passes
-        }));
-        earlier.extend(candidates.stall.filter(|at| self.passes_without_stalls_from(*at, &failing)));
+        // Unless the last fault suffices, find out whether the run also needs one of the latest disk faults before it.
+        let mut earlier = Vec::new();
+        if !is_confirmed {
+            let disk_faults = before.iter().rev().filter(|fault| candidates.disk_faults.contains(&fault.at));
+            for suspect in disk_faults.take(EARLIER_FAULTS_MAX) {
+                let without_suspect = self.with_only(faults.iter().filter(|fault| fault.at != suspect.at));
+                if self.outcome(&without_suspect) == Outcome::Passes {
+                    earlier.push(suspect.at);
+                }
+            }
+        }
+        if let Some(stall) = candidates.stall
+            && self.passes_without_stalls_from(stall, &failing)
+        {
+            earlier.push(stall);
+        }
 
         let has_losses = earlier.iter().chain([&last.at]).any(|at| candidates.lossy_crashes.contains(at));
         let lost_writes = has_losses && self.passes_without_losses(&failing);

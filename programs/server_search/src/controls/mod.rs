@@ -19,7 +19,7 @@ pub(crate) fn are_slow(simulator: &Simulator, scenario: &Scenario, report: &RunR
     let has_variants = !alternatives(simulator, scenario).is_empty()
         || scenario.has_old_version()
         || decisive_fault::has_faults(scenario);
-    !suspects(report).is_empty() || has_variants && report.violation.is_some()
+    !suspects(report).is_empty() || (has_variants && report.violation.is_some())
 }
 
 /// Notes in the recording which of the scenario's faults the failure needs. Returns a sentence about each other thing that it needs.
@@ -29,7 +29,7 @@ pub(crate) fn compare(
     report: &RunReport,
     recording: &mut Recording,
 ) -> Vec<String> {
-    let needs = decisive_fault::needs(simulator, scenario, (report, recording));
+    let needs = decisive_fault::needs(simulator, scenario, report, recording);
     ServerRecording::of_mut(recording).needs = needs;
     let mut notes = needed_faults(simulator, scenario, report);
     notes.extend(needed_settings(simulator, scenario, report));

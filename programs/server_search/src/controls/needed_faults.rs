@@ -32,25 +32,29 @@ pub(super) fn suspects(failed: &RunReport) -> Vec<FaultKind> {
 /// Looks for the fewest such faults without which a failing run passes, and returns a note for each.
 pub(super) fn needed_faults(simulator: &Simulator, scenario: &Scenario, failed: &RunReport) -> Vec<String> {
     let mut needed = suspects(failed);
-    let run = |kinds: &[FaultKind], seed| catch_panic(|| run_without(simulator, scenario, kinds, seed)).ok();
-    let passes =
-        |kinds: &[FaultKind]| !kinds.is_empty() && run(kinds, failed.seed).as_ref().is_some_and(has_passed);
-    // One run suffices for most failures.
-    if !passes(&needed) {
+    let try_without =
+        |kinds: &[FaultKind], seed| catch_panic(|| run_without(simulator, scenario, kinds, seed)).ok();
+    let passes_without = |kinds: &[FaultKind]| {
+        !kinds.is_empty() && try_without(kinds, failed.seed).as_ref().is_some_and(has_passed)
+    };
+    // Most failures need none of the suspects, which a single run shows.
+    if !passes_without(&needed) {
         return Vec::new();
     }
+    // Clear one suspect at a time, beginning with those that mostly just shift events.
     let mut in_order = needed.clone();
     in_order.sort_shared_by_key(|kind| !kind.facts().mostly_shifts_events);
     for suspect in in_order {
         let others = Vec::from_iter(needed.iter().copied().filter(|kind| *kind != suspect));
-        if passes(&others) {
+        if passes_without(&others) {
             needed = others;
         }
     }
-    let fails_with_next_seed = |kinds: &[FaultKind]| {
-        run(kinds, failed.seed.wrapping_add(1)).is_some_and(|report| report.cause() == failed.cause())
+    let next_seed_fails_without = |kinds: &[FaultKind]| {
+        try_without(kinds, failed.seed.wrapping_add(1)).is_some_and(|report| report.cause() == failed.cause())
     };
-    let is_confirmed = fails_with_next_seed(&[]) && !fails_with_next_seed(&needed);
+    let fails_with_all_faults = next_seed_fails_without(&[]);
+    let is_confirmed = fails_with_all_faults && !next_seed_fails_without(&needed);
     needed.into_iter().map(|kind| note(kind, is_confirmed)).collect()
 }
 
@@ -62,6 +66,7 @@ pub(super) fn has_passed(report: &RunReport) -> bool {
 /// Repeats the run without these kinds of faults. If no program had encountered them anyway, it must be the same run.
 fn run_without(simulator: &Simulator, scenario: &Scenario, kinds: &[FaultKind], seed: u64) -> RunReport {
     let mut milder = scenario.clone();
+    // Refused datagrams stay enabled, and are hidden from the programs below instead.
     for fault in scenario.host_faults.iter().filter(|fault| **fault != HostFault::RefusedDatagram) {
         if kinds.contains(&fault.kind()) {
             milder.disable_host_fault(*fault);

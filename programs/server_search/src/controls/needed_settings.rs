@@ -11,12 +11,21 @@ use std::collections::BTreeMap;
 /// Each setting costs one run. With more settings than this, the search is left to `shrink`.
 const SETTINGS_MAX: usize = 8;
 
-/// Each setting with its value in the scenario, and another value to compare with: the default, or else the second one.
-pub(super) fn alternatives<'a>(simulator: &'a Simulator, scenario: &'a Scenario) -> Vec<[&'a String; 3]> {
+/// A setting, and a value to try in place of the scenario's.
+pub(super) struct Alternative<'a> {
+    name: &'a String,
+    used: &'a String,
+    /// The default, or the second value if the scenario uses the default.
+    other: &'a String,
+}
+
+/// An alternative for each setting, or none at all if there are too many.
+pub(super) fn alternatives<'a>(simulator: &'a Simulator, scenario: &'a Scenario) -> Vec<Alternative<'a>> {
     let declared = simulator.system().declaration.server.iter().flat_map(|server| &server.settings);
     let all = Vec::from_iter(declared.filter_map(|(name, values)| {
         let used = scenario.settings.get(name)?;
-        Some([name, used, values.iter().find(|value| *value != used)?])
+        let other = values.iter().find(|value| *value != used)?;
+        Some(Alternative { name, used, other })
     }));
     if all.len() <= SETTINGS_MAX { all } else { Vec::new() }
 }
@@ -30,18 +39,17 @@ pub(super) fn needed_settings(
     failed.violation.as_ref()?;
     let mut needed = BTreeMap::new();
     let mut passing = BTreeMap::new();
-    for [name, used, other] in alternatives(simulator, scenario) {
+    for Alternative { name, used, other } in alternatives(simulator, scenario) {
         let mut changed = scenario.clone();
         changed.settings.insert(name.clone(), other.clone());
-        if catch_panic(|| simulator.execute(RunRequest::new(&changed, failed.seed)).0)
-            .is_ok_and(|report| has_passed(&report))
-        {
+        let outcome = catch_panic(|| simulator.execute(RunRequest::new(&changed, failed.seed)).0);
+        if outcome.is_ok_and(|report| has_passed(&report)) {
             needed.insert(name.clone(), used.clone());
             passing.insert(name.clone(), other.clone());
         }
     }
     let named = |settings| Scenario { settings, ..scenario.clone() }.named_settings();
-    // Another value also shifts the timing of the run, which can hide a failure by chance.
+    // The note says "seems", because another value also shifts the timing of the run, which can hide a failure by chance.
     (!needed.is_empty()).then(|| {
         format!(
             "The failure seems to need {}: this seed does not fail with {}.",

@@ -29,19 +29,27 @@ pub(super) fn scheduled_faults<'a>(
     let mut events = Vec::from_iter(scenario.timeline.iter().filter(|event| is_fault(event, scenario)));
     events.sort_shared_by_key(|event| event.at);
     let mut unclaimed = Vec::from_iter(recording.exchanges.iter().filter(|it| it.interruption.is_some()));
-    let mut struck = Vec::from_iter(events.into_iter().filter_map(|event| {
-        let at = match event.action {
-            Action::InterruptExchange { .. } => claim_interruption(event, &mut unclaimed)?,
-            _ => delayed_strike(event, &recording.trace).unwrap_or(Time::ZERO + event.at),
+    let mut struck = Vec::new();
+    for event in events {
+        let time = match event.action {
+            Action::InterruptExchange { .. } => claim_interruption(event, &mut unclaimed),
+            _ => Some(delayed_strike(event, &recording.trace).unwrap_or(Time::ZERO + event.at)),
         };
-        (at <= end).then_some((at, event))
-    }));
+        if let Some(at) = time
+            && at <= end
+        {
+            struck.push((at, event));
+        }
+    }
     struck.sort_shared_by_key(|(at, _)| *at);
-    let fault = |together: &[(Time, &'a TimelineEvent)]| ScheduledFault {
-        at: together[0].0,
-        events: together.iter().map(|(_, event)| *event).collect(),
-    };
-    struck.chunk_by(|one, next| one.0 == next.0).map(fault).collect()
+    let mut faults = Vec::<ScheduledFault<'a>>::new();
+    for (at, event) in struck {
+        match faults.last_mut() {
+            Some(last) if last.at == at => last.events.push(event),
+            _ => faults.push(ScheduledFault { at, events: vec![event] }),
+        }
+    }
+    faults
 }
 
 /// Returns the time at which an `interrupt_exchange` hit its exchange, or `None` if it never did. The exchange is
@@ -51,11 +59,11 @@ fn claim_interruption(event: &TimelineEvent, unclaimed: &mut Vec<&Exchange>) -> 
     else {
         return None;
     };
-    let position = unclaimed.iter().position(|it| {
-        it.interruption.is_some_and(|(at, own)| own == *fault && Time::ZERO + event.at <= at)
-            && callers.contains(&it.caller.into())
-            && callees.contains(&it.callee.into())
-            && it.has_words(request, previous, text)
+    let position = unclaimed.iter().position(|exchange| {
+        exchange.interruption.is_some_and(|(at, suffered)| suffered == *fault && Time::ZERO + event.at <= at)
+            && callers.contains(&exchange.caller.into())
+            && callees.contains(&exchange.callee.into())
+            && exchange.has_words(request, previous, text)
     })?;
     unclaimed.remove(position).interruption.map(|(at, _)| at)
 }

@@ -40,13 +40,14 @@ impl ServerRuns<'_> {
         if !self.makes_controls || !has_missed_deadline(scenario, &report) {
             return report;
         }
-        let question = (report.fingerprint, scenario.to_string());
-        let known = declaration.known_suite_controls.of(&question).map(|controls| controls.longer_wait);
+        // The result is cached under the run's fingerprint and its scenario.
+        let cache_key = (report.fingerprint, scenario.to_string());
+        let known = declaration.known_suite_controls.of(&cache_key).map(|controls| controls.longer_wait);
         match known.map_or_else(|| self.wait_longer(scenario, random, declaration, &report), Ok) {
             Ok(longer_wait) => {
                 let report = judge_with_longer_wait(report, &longer_wait);
                 let controls = SuiteControls { without_faults: SuiteCourse::default(), longer_wait };
-                declaration.known_suite_controls.note(question, controls);
+                declaration.known_suite_controls.note(cache_key, controls);
                 report
             }
             Err(interrupted) => *interrupted,
@@ -73,11 +74,13 @@ impl ServerRuns<'_> {
         let waited = (failed.virtual_time < report.virtual_time)
             .then(|| Span(report.virtual_time.0.saturating_sub(scenario.duration.0)));
         let still_fails = report.cutoff.is_some() || report.violated() == failed.violated();
-        Ok(SuiteCourse {
-            last_failure: waited.filter(|_| still_fails),
-            recovery: waited.filter(|_| !still_fails && report.violation.is_none()),
-            ..SuiteCourse::default()
-        })
+        let mut course = SuiteCourse::default();
+        if still_fails {
+            course.last_failure = waited;
+        } else if report.violation.is_none() {
+            course.recovery = waited;
+        }
+        Ok(course)
     }
 }
 
@@ -85,11 +88,14 @@ impl ServerRuns<'_> {
 /// it has its own control runs.
 fn has_missed_deadline(scenario: &Scenario, report: &RunReport) -> bool {
     let Some(found) = &report.violation else { return false };
-    let is_awaited = [Property::Liveness, Property::CONVERGENCE].contains(&found.property)
+    let is_custom_check = found.property.custom_name().is_some() && found.evidence.templates.0.is_none();
+    let has_deadline = [Property::Liveness, Property::CONVERGENCE].contains(&found.property)
         || Kind::of(found.property).is_some()
-        || found.property.custom_name().is_some() && found.evidence.templates.0.is_none();
-    is_awaited
-        && found.evidence.rule != Some(rule::NO_LIVELOCK)
+        || is_custom_check;
+    let is_livelock = found.evidence.rule == Some(rule::NO_LIVELOCK);
+    let is_failed_suite = report.reached.suite_course.as_ref().is_some_and(|course| course.control.is_some());
+    has_deadline
+        && !is_livelock
+        && !is_failed_suite
         && Time::ZERO + scenario.duration + scenario.time_to_recover() <= found.at
-        && report.reached.suite_course.as_ref().is_none_or(|course| course.control.is_none())
 }

@@ -29,20 +29,35 @@ impl ServerRuns<'_> {
         if !settings.declaration.has_services() {
             return run();
         }
-        let is_blame_wrong = |first: &RunReport| {
-            let known = &settings.declaration.fault_free_ends;
-            let mut first_demanded = None;
-            for node in &first.reached.doubted_ends {
-                let question = (scenario.fault_free_cluster(), *node);
-                let ends = known.of(&question).map_or_else(|| self.is_meant_to_end(&question), Ok)?;
-                known.note(question, ends);
-                first_demanded = first_demanded.or((!ends).then_some(*node));
+        first_or_second(run, |first| self.has_misjudged_exit(scenario, settings, first), run)
+    }
+
+    /// Whether the run with this `report` should have blamed another service for exiting than it did, or none. The services
+    /// in doubt are looked up and cached, so that a second run knows about them.
+    fn has_misjudged_exit(
+        &self,
+        scenario: &Scenario,
+        settings: Settings<'_>,
+        report: &RunReport,
+    ) -> Result<bool, Interrupted> {
+        let cache = &settings.declaration.fault_free_ends;
+        let mut first_wrong_exit = None;
+        for node in &report.reached.doubted_ends {
+            let key = (scenario.fault_free_cluster(), *node);
+            let may_exit = match cache.of(&key) {
+                Some(known) => known,
+                None => self.is_meant_to_end(&key)?,
+            };
+            cache.note(key, may_exit);
+            if !may_exit {
+                first_wrong_exit.get_or_insert(*node);
             }
-            let blamed =
-                first.violation.as_ref().filter(|_| first.evidence().rule == Some(rule::SERVICES_RUN));
-            Ok(first_demanded != blamed.and_then(|found| found.node))
+        }
+        let blamed = match &report.violation {
+            Some(found) if report.evidence().rule == Some(rule::SERVICES_RUN) => found.node,
+            _ => None,
         };
-        first_or_second(run, is_blame_wrong, run)
+        Ok(first_wrong_exit != blamed)
     }
 
     fn is_meant_to_end(

@@ -29,11 +29,13 @@ impl ServerRuns<'_> {
         if !settings.declaration.has_services() {
             return run();
         }
-        let is_refuted = |first: &RunReport| {
+        let lacks_excuse = |first: &RunReport| {
             let doubt = first.reached.suite_course.as_ref().and_then(|course| course.doubt);
-            let Some(doubt) = doubt.filter(|_| first.violation.is_none() && first.cutoff.is_none()) else {
+            let has_passed = first.violation.is_none() && first.cutoff.is_none();
+            let Some(doubt) = doubt else { return Ok(false) };
+            if !has_passed {
                 return Ok(false);
-            };
+            }
             let course = |control| self.run_control(scenario, random, settings.declaration, first, control);
             if let Some(late_start) = doubt.late_start {
                 let late = course(late_start)?;
@@ -48,7 +50,7 @@ impl ServerRuns<'_> {
                 Declaration { suite_control: Some(SuiteControl::NoExcuse), ..settings.declaration.clone() };
             self.run_knowing_one_shots(scenario, random, Settings { declaration: &declaration, ..settings })
         };
-        first_or_second(run, is_refuted, without_excuse)
+        first_or_second(run, lacks_excuse, without_excuse)
     }
 
     /// If the `report` shows a failed suite, judges it again with control runs. It comes from the run of `scenario`
@@ -61,17 +63,17 @@ impl ServerRuns<'_> {
         report: RunReport,
     ) -> RunReport {
         let control = report.reached.suite_course.as_ref().and_then(|course| course.control);
-        let Some(control) = control.filter(|_| self.makes_controls && report.violation.is_some()) else {
+        let Some(control) = control else { return report };
+        if !self.makes_controls || report.violation.is_none() {
             return report;
-        };
-        let question = (report.fingerprint, scenario.to_string());
-        let known = declaration.known_suite_controls.of(&question);
-        match known
-            .map_or_else(|| self.run_suite_controls(scenario, random, declaration, (&report, control)), Ok)
-        {
+        }
+        let cache_key = (report.fingerprint, scenario.to_string());
+        let known = declaration.known_suite_controls.of(&cache_key);
+        let run_controls = || self.run_suite_controls(scenario, random, declaration, &report, control);
+        match known.map_or_else(run_controls, Ok) {
             Ok(controls) => {
                 let report = judge_with_controls(report, &controls);
-                declaration.known_suite_controls.note(question, controls);
+                declaration.known_suite_controls.note(cache_key, controls);
                 report
             }
             Err(interrupted) => *interrupted,
@@ -85,7 +87,8 @@ impl ServerRuns<'_> {
         scenario: &Scenario,
         random: &Randomness,
         declaration: &Declaration,
-        (failed, without_faults): (&RunReport, SuiteControl),
+        failed: &RunReport,
+        without_faults: SuiteControl,
     ) -> Result<SuiteControls, Interrupted> {
         let run = |control| self.run_control(scenario, random, declaration, failed, control);
         let without_faults = run(without_faults)?;
@@ -115,13 +118,14 @@ impl ServerRuns<'_> {
         report: &RunReport,
         control: SuiteControl,
     ) -> Result<SuiteCourse, Interrupted> {
-        let calm = matches!(control, SuiteControl::WithoutFaults { .. }).then(|| {
+        let fault_free = matches!(control, SuiteControl::WithoutFaults { .. }).then(|| {
             scenario.with_waits_resolved(&report.reached.ended_waits).without_faults(&[Purpose::Load])
         });
         let declaration = Declaration { suite_control: Some(control), ..declaration.clone() };
         let options = Options { max_steps: STEPS_FACTOR * report.steps + MORE_STEPS, ..Options::default() };
         let settings = Settings { options, ..Settings::of(&declaration) };
-        let (report, _) = self.run_knowing_one_shots(calm.as_ref().unwrap_or(scenario), random, settings);
+        let (report, _) =
+            self.run_knowing_one_shots(fault_free.as_ref().unwrap_or(scenario), random, settings);
         if report.is_interrupted() {
             return Err(Box::new(report));
         }

@@ -15,12 +15,18 @@ pub(crate) fn periods_of_work(events: &[SurveyEvent], since: Span, gap: Span) ->
     let nodes_with = |is_wanted: fn(&SurveyEventKind) -> bool| {
         BTreeSet::from_iter(events.iter().filter(|it| is_wanted(&it.kind)).map(|it| it.node))
     };
-    let mut testers = &nodes_with(|kind| matches!(kind, SurveyEventKind::PacketTo(_)))
-        - &nodes_with(|kind| *kind == SurveyEventKind::Listens);
+    let senders = nodes_with(|kind| matches!(kind, SurveyEventKind::PacketTo(_)));
+    let listeners = nodes_with(|kind| *kind == SurveyEventKind::Listens);
+    let mut testers = &senders - &listeners;
     let later = events.iter().filter(|it| since <= it.at.since_start());
-    let first_checks =
-        later.clone().filter(|it| it.kind == SurveyEventKind::Check && testers.remove(&it.node));
-    let Some(check) = Vec::from_iter(first_checks).pop() else { return Vec::new() };
+    let mut latest_first_check = None;
+    for event in later.clone().filter(|event| event.kind == SurveyEventKind::Check) {
+        // A tester leaves the set with its first check, so that its later ones don't count.
+        if testers.remove(&event.node) {
+            latest_first_check = Some(event);
+        }
+    }
+    let Some(check) = latest_first_check else { return Vec::new() };
     let is_work = |it: &&SurveyEvent| {
         it.node == check.node && it.at <= check.at && matches!(it.kind, SurveyEventKind::PacketTo(_))
     };

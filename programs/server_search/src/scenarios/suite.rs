@@ -46,7 +46,8 @@ pub(crate) impl SystemDescription {
     fn suite(&self) -> Option<Suite> {
         let surveyor = self.surveyor.as_ref().filter(|_| self.is_file())?;
         surveyor.once(("suite", 0), || {
-            let events = surveyor.run(&self.scenario_until_setup(true)).events;
+            let awaits_ready_line = true;
+            let events = surveyor.run(&self.scenario_until_setup(awaits_ready_line)).events;
             let ready_line = events.iter().any(|it| it.kind == SurveyEventKind::ReadyLine);
             let has_signs = events.iter().any(shows_suite);
             let earliest = if ready_line || !has_signs { Span::ZERO } else { guessed_readiness(&events) };
@@ -56,10 +57,8 @@ pub(crate) impl SystemDescription {
             let begins_late = || {
                 let timeout = self.fault_free_scenario(3).cluster.election_timeout_max;
                 let is_application = self.declaration.has_services() && !self.declaration.has_clients;
-                is_application
-                    && periods_of_work(&events, Span::ZERO, timeout)
-                        .first()
-                        .is_some_and(|at| ready + timeout < *at)
+                let first_work = || periods_of_work(&events, Span::ZERO, timeout).first().copied();
+                is_application && first_work().is_some_and(|at| ready + timeout < at)
             };
             (has_signs || begins_late()).then(|| Suite {
                 commands: TestCommand::all_in(&events),
@@ -120,6 +119,7 @@ fn latest_first_occurrence(events: &[SurveyEvent], is_wanted: impl Fn(&SurveyEve
 }
 
 impl Suite {
+    /// The names of the templates, sorted. An ordinary suite counts as one only if it is the only command.
     pub(crate) fn templates(&self) -> Vec<&str> {
         let files = self.commands.iter().filter(|it| it.kind != TestKind::Suite || self.commands.len() == 1);
         Vec::from_iter(BTreeSet::from_iter(files.map(|it| template_of(&it.name))))

@@ -17,6 +17,9 @@ use std::cmp::Reverse;
 /// Removing a kind with fewer events than this is not worth a run.
 const KIND_SIZE_MIN: usize = 4;
 
+/// The estimated chance that a failure needs a repair, after the first round.
+const CHANCE_OF_REPAIR: Ppm = Ppm::new(900_000);
+
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Round {
     /// Few events are expected to stay. A repair is removed only with its fault.
@@ -44,8 +47,11 @@ pub(super) fn drop_kinds(search: &mut Search<'_>) {
         kinds.retain(|(kind, members)| KIND_SIZE_MIN <= members.len() && !tried.contains(kind));
         kinds.sort_shared_by_key(|(_, members)| Reverse(members.len()));
         let taken = search.take(kinds.len(), &|best, number| {
-            let mut is_removed = vec![false; timeline.0.len()];
-            kinds[number].1.iter().for_each(|position| is_removed[*position] = true);
+            let mut is_removed = vec![false; timeline.entries.len()];
+            let (_, members) = &kinds[number];
+            for position in members {
+                is_removed[*position] = true;
+            }
             Some(without(best, &timeline, &is_removed))
         });
         let Some(taken) = taken else { break };
@@ -55,23 +61,29 @@ pub(super) fn drop_kinds(search: &mut Search<'_>) {
 
 /// The positions of the events of each kind.
 fn kinds(timeline: &Timeline) -> SortedMap<Kind, Vec<usize>> {
-    let operations = timeline.0.iter().filter_map(|entry| entry.operation.as_ref());
-    let keys = SortedSet::from_iter(operations.filter(|it| it.rank.is_some()).map(|it| &it.command.key));
+    let operations = timeline.entries.iter().filter_map(|entry| entry.operation.as_ref());
+    let keys =
+        SortedSet::from_iter(operations.filter(|it| it.is_in_contradiction()).map(|it| &it.command.key));
     let mut kinds = SortedMap::<Kind, Vec<usize>>::new();
-    for ((position, entry), is_repair) in timeline.0.iter().enumerate().zip(timeline.repairs()) {
+    for ((position, entry), is_repair) in timeline.entries.iter().enumerate().zip(timeline.repairs()) {
         let operation = entry.operation.as_ref();
         let own = match &entry.event.action {
-            _ if is_repair || operation.is_some_and(|it| it.rank.is_some()) => Vec::new(),
+            _ if is_repair || operation.is_some_and(|it| it.is_in_contradiction()) => Vec::new(),
             Action::Invoke { client, command, .. } => {
                 let has_other_key =
                     !keys.is_empty() && operation.is_some_and(|it| !keys.contains(&&it.command.key));
-                let own = [Kind::Command(command_name(command)), Kind::Client(*client)];
-                own.into_iter().chain(has_other_key.then_some(Kind::OtherKeys)).collect()
+                let mut own = vec![Kind::Command(command_name(command)), Kind::Client(*client)];
+                if has_other_key {
+                    own.push(Kind::OtherKeys);
+                }
+                own
             }
             Action::Test { command, .. } => vec![Kind::Command(command.clone())],
             fault => Vec::from_iter(fault.fault_kind().map(|kind| Kind::Fault(kind.name()))),
         };
-        own.into_iter().for_each(|kind| kinds.get_or_default(kind).push(position));
+        for kind in own {
+            kinds.get_or_default(kind).push(position);
+        }
     }
     kinds
 }
@@ -82,16 +94,17 @@ pub(super) fn drop_some(search: &mut Search<'_>, round: Round) -> bool {
     let is_operation =
         |entry: &Entry| matches!(entry.event.action, Action::Invoke { .. } | Action::Test { .. });
     let repairs = timeline.repairs();
-    let operations = timeline.0.iter().filter(|entry| is_operation(entry)).count();
+    let operations = timeline.entries.iter().filter(|entry| is_operation(entry)).count();
     let faults = repairs.iter().filter(|is_repair| !**is_repair).count() - operations;
     // These guesses of how many events the failure needs decide how many are removed at once.
     let needed_operations = if round == Round::First { 3 } else { 12 };
     let needed_faults = if round == Round::First { 2 } else { 8 };
     let setup = end_of_setup(&search.best);
+    // The tests of the setup must stay, and so must a last command whose failure is being shrunk.
     let is_fixed = |entry: &Entry| match &entry.event.action {
         Action::Test { command, .. } => {
             let is_last = TestKind::of(command).is_some_and(TestKind::is_last);
-            entry.event.at < setup || is_last && search.is_about(Property::custom(command))
+            entry.event.at < setup || (is_last && search.is_about(Property::custom(command)))
         }
         _ => false,
     };
@@ -103,11 +116,11 @@ pub(super) fn drop_some(search: &mut Search<'_>, round: Round) -> bool {
         None if is_fixed(entry) => Ppm::ONE,
         None if *is_repair && round == Round::First => Ppm::ONE,
         // A repair is tried late, because removing its fault removes it too.
-        None if *is_repair => Ppm::new(900_000),
+        None if *is_repair => CHANCE_OF_REPAIR,
         None if is_operation(entry) => chance_among(needed_operations, operations),
         None => chance_among(needed_faults, faults),
     };
-    let chances = timeline.0.iter().zip(&repairs).map(chance).collect();
+    let chances = timeline.entries.iter().zip(&repairs).map(chance).collect();
     remove_parts(search, chances, &|best, is_removed| without(best, &timeline, is_removed))
 }
 

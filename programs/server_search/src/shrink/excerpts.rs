@@ -14,6 +14,7 @@ use seaworthy_search::shrink::search::Search;
 
 /// The most additional seeds with which one part is tried.
 const OTHER_SEEDS_MAX: u64 = 11;
+const NO_OTHER_SEEDS: u64 = 0;
 
 /// If even the whole run passes, the failure needs a rare outcome, such as a torn write. The shortest part is then
 /// tried with as many seeds as cost about this many whole runs.
@@ -28,21 +29,22 @@ pub(super) fn take_smallest(search: &mut Search<'_>) -> bool {
     let Some((report, recording)) = search.recorded() else { return false };
     let Some(runs) = WrittenRun::of_best(search) else { return false };
     let end = runs[0].end;
-    let mut take = |seeds: u64, build: &(dyn Fn(&WrittenRun) -> Option<Scenario> + Sync)| {
-        search.take_with(runs.len(), &|_, number| build(&runs[number]), seeds).is_some()
+    // Tries one candidate for each form of the run, with some additional seeds.
+    let mut take = |other_seeds: u64, build: &(dyn Fn(&WrittenRun) -> Option<Scenario> + Sync)| {
+        search.take_with(runs.len(), &|_, number| build(&runs[number]), other_seeds).is_some()
     };
     let whole = |run: &WrittenRun| run.with_events(Span::ZERO);
+    let final_parts = || runs[0].last_moments(end);
     // The candidates are tried from the cheapest to the costliest, until one fails.
-    let is_taken = take(0, &|run| Some(run.part(run.start_of_contradiction()?)))
-        || runs[0].last_moments(end).any(|(from, seeds)| take(seeds, &|run| Some(run.part(from))))
-        || take(0, &|run| Some(whole(run)))
-        || take(0, &|run| Some(run.scenario.clone()))
-        || take(0, &|run| Some(plain(&whole(run))))
-        || take(0, &|run| Some(plain(&run.scenario)))
-        || runs[0]
-            .last_moments(end)
-            .take(1)
-            .any(|(from, seeds)| take(RUNS_FOR_RARE_FAILURE * (seeds + 1), &|run| Some(run.part(from))));
+    let is_taken = take(NO_OTHER_SEEDS, &|run| Some(run.part(run.start_of_contradiction()?)))
+        || final_parts().any(|(from, seeds)| take(seeds, &|run| Some(run.part(from))))
+        || take(NO_OTHER_SEEDS, &|run| Some(whole(run)))
+        || take(NO_OTHER_SEEDS, &|run| Some(run.scenario.clone()))
+        || take(NO_OTHER_SEEDS, &|run| Some(plain(&whole(run))))
+        || take(NO_OTHER_SEEDS, &|run| Some(plain(&run.scenario)))
+        || final_parts().next().is_some_and(|(from, seeds)| {
+            take(RUNS_FOR_RARE_FAILURE * (seeds + 1), &|run| Some(run.part(from)))
+        });
     if is_taken {
         // With constant speeds, a removal changes less of the run.
         search.take(1, &|best, _| Some(plain(best)).filter(|plain| plain != best));
@@ -57,8 +59,11 @@ impl WrittenRun {
     /// The time of the first operation in the contradiction, or `None` if the violation names no operation of the
     /// timeline.
     fn start_of_contradiction(&self) -> Option<Span> {
-        let first =
-            self.timeline.0.iter().find(|entry| entry.operation.as_ref().is_some_and(|it| it.rank.is_some()));
+        let first = self
+            .timeline
+            .entries
+            .iter()
+            .find(|entry| entry.operation.as_ref().is_some_and(|it| it.is_in_contradiction()));
         first.map(|entry| entry.event.at)
     }
 
@@ -66,11 +71,18 @@ impl WrittenRun {
     /// with as many additional seeds as together cost about one whole run.
     fn last_moments(&self, end: Span) -> impl Iterator<Item = (Span, u64)> {
         let has_effect = |entry: &&Entry| entry.operation.as_ref().is_none_or(|it| !it.has_failed);
-        let mut times = Vec::from_iter(self.timeline.0.iter().filter(has_effect).map(|entry| entry.event.at));
+        let mut times =
+            Vec::from_iter(self.timeline.entries.iter().filter(has_effect).map(|entry| entry.event.at));
         times.retain(|at| *at < end);
         std::iter::successors(Some(EVENTS_MIN), |count| Some(GROWTH * count)).map_while(move |count| {
-            let from = times[times.len().checked_sub(2 * count)? + count];
-            let times_cheaper = ((times.len() / count) as u64).min(end.0 / (self.ready.0 + end.0 - from.0));
+            if times.len() < 2 * count {
+                return None;
+            }
+            let from = times[times.len() - count];
+            // A part is cheaper than the whole run by the smaller of these two factors.
+            let fewer_events = (times.len() / count) as u64;
+            let less_time = end.0 / (self.ready.0 + end.0 - from.0);
+            let times_cheaper = fewer_events.min(less_time);
             Some((from, times_cheaper.saturating_sub(1).min(OTHER_SEEDS_MAX)))
         })
     }
@@ -84,9 +96,9 @@ impl WrittenRun {
 
     /// The scenario with the events from a time on, and with the faults that are in force then.
     fn with_events(&self, from: Span) -> Scenario {
-        let is_removed = self.timeline.0.iter().enumerate().map(|(position, entry)| {
+        let is_removed = self.timeline.entries.iter().enumerate().map(|(position, entry)| {
             match (&entry.event.action, &entry.operation) {
-                (_, Some(operation)) if operation.rank.is_some() => false,
+                (_, Some(operation)) if operation.is_in_contradiction() => false,
                 (_, Some(operation)) => operation.has_failed || entry.event.at < from,
                 (Action::Invoke { .. }, None) => true,
                 _ => self.timeline.is_over(position, from, &self.scenario),

@@ -67,7 +67,8 @@ pub(super) fn excess(scenario: &Scenario, first: Span, most: Span) -> Vec<Range<
     let mut previous = setup;
     let mut allowed = first;
     for at in scenario.timeline.iter().map(|event| event.at).chain(end).filter(|at| setup <= *at) {
-        if previous.0 + allowed.0 + allowed.0 / 4 < at.0 {
+        let tolerance = allowed.0 / 4;
+        if previous.0 + allowed.0 + tolerance < at.0 {
             excess.push(Span(previous.0 + allowed.0)..at);
         }
         previous = at;

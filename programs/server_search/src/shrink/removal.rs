@@ -39,21 +39,26 @@ pub(super) fn remove_parts(search: &mut Search<'_>, chances: Vec<Ppm>, without: 
     let mut is_removed = vec![false; chances.len()];
     let mut chances = Chances::new(&chances);
     while !search.is_over() {
-        let mut ahead = chances.clone();
-        let next = || ahead.next_set().inspect(|set| ahead.on_needed(set));
-        let sets = Vec::from_iter(std::iter::from_fn(next).take(CANDIDATES_AHEAD));
+        let sets = chances.next_sets();
         if sets.is_empty() {
             break;
         }
         let taken = search.take(sets.len(), &|best, number| {
-            let mut is_removed = is_removed.clone();
-            sets[number].iter().for_each(|part| is_removed[*part] = true);
-            Some(without(best, &is_removed)).filter(|candidate| candidate != best)
+            let mut would_be_removed = is_removed.clone();
+            for part in &sets[number] {
+                would_be_removed[*part] = true;
+            }
+            Some(without(best, &would_be_removed)).filter(|candidate| candidate != best)
         });
-        sets[..taken.unwrap_or(sets.len())].iter().for_each(|set| chances.on_needed(set));
+        // The candidates before the one that was taken have passed, so their sets are needed.
+        for set in &sets[..taken.unwrap_or(sets.len())] {
+            chances.on_needed(set);
+        }
         if let Some(number) = taken {
             chances.on_removed(&sets[number]);
-            sets[number].iter().for_each(|part| is_removed[*part] = true);
+            for part in &sets[number] {
+                is_removed[*part] = true;
+            }
         }
     }
     is_removed.contains(&true)
@@ -64,28 +69,44 @@ impl Chances {
         Self { of_parts: chances.iter().map(|chance| chance.get().into()).collect(), setbacks: 0 }
     }
 
+    /// The next few sets to try, each on the assumption that the ones before it turn out to be needed.
+    fn next_sets(&self) -> Vec<Vec<usize>> {
+        let mut assumed = self.clone();
+        let mut sets = Vec::new();
+        while sets.len() < CANDIDATES_AHEAD
+            && let Some(set) = assumed.next_set()
+        {
+            assumed.on_needed(&set);
+            sets.push(set);
+        }
+        sets
+    }
+
     /// The next set of parts to try removing. Among equal chances the last parts come first, because the run before
     /// them stays the same.
     fn next_set(&self) -> Option<Vec<usize>> {
         let mut open =
             Vec::from_iter((0..self.of_parts.len()).rev().filter(|part| self.of_parts[*part] < CERTAIN));
         open.sort_shared_by_key(|part| self.of_parts[*part]);
-        // The expected gain is the set's size times the chance that none of its parts is needed. It grows while `pays`
-        // holds.
-        let pays = |size: &usize| {
-            *size as u64 * CERTAIN < (*size as u64 + 1) * (CERTAIN - self.of_parts[open[*size]])
+        // The expected gain is the set's size times the chance that none of its parts is needed. Parts are added for
+        // as long as that grows.
+        let next_part_raises_gain = |size: &usize| {
+            let next_is_needless = CERTAIN - self.of_parts[open[*size]];
+            *size as u64 * CERTAIN < (*size as u64 + 1) * next_is_needless
         };
-        let size = (0..open.len()).take_while(pays).count();
+        let size = (0..open.len()).take_while(next_part_raises_gain).count();
         open.truncate((size / (1 + self.setbacks / 2)).max(1));
         (0 < size).then_some(open)
     }
 
     /// Raises the chances of a set's parts, now that at least one of them is known to be needed.
     fn on_needed(&mut self, set: &[usize]) {
-        let none = set.iter().fold(CERTAIN, |none, part| none * (CERTAIN - self.of_parts[*part]) / CERTAIN);
+        let none_needed =
+            set.iter().fold(CERTAIN, |product, part| product * (CERTAIN - self.of_parts[*part]) / CERTAIN);
+        // Bayes' rule: divide each chance by the chance that any part is needed.
         for part in set {
             let chance = &mut self.of_parts[*part];
-            *chance = (*chance * CERTAIN).div_ceil(CERTAIN - none).min(CERTAIN);
+            *chance = (*chance * CERTAIN).div_ceil(CERTAIN - none_needed).min(CERTAIN);
         }
         self.setbacks += 1;
     }

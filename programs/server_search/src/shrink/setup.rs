@@ -30,11 +30,11 @@ pub(super) fn drop_settings(search: &mut Search<'_>) {
     let changes = changes(&search.best);
     remove_parts(search, vec![chance_among(1, changes.len()); changes.len()], &|best, is_made| {
         let mut simpler = best.clone();
-        changes
-            .iter()
-            .zip(is_made)
-            .filter(|(_, is_made)| **is_made)
-            .for_each(|(change, _)| change(&mut simpler));
+        for (change, is_made) in changes.iter().zip(is_made) {
+            if *is_made {
+                change(&mut simpler);
+            }
+        }
         simpler
     });
 }
@@ -87,6 +87,7 @@ pub(super) fn drop_idle_nodes(search: &mut Search<'_>) {
             vec![target]
         });
     }
+    // The least mentioned nodes come first. The first candidate keeps one node, the next two, and so on.
     let mut nodes = Vec::from_iter((1..=mentions.len() as u64).rev());
     nodes.sort_shared_by_key(|node| mentions[*node as usize - 1]);
     search.take(nodes.len() - 1, &|best, number| {

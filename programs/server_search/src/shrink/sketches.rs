@@ -41,28 +41,42 @@ enum Pace {
     Loose,
 }
 
+/// The sketches of one form of the written run. [`WrittenRun::sketches`] says what makes a sketch wide.
+struct Sketches {
+    narrow: Vec<Scenario>,
+    wide: Vec<Scenario>,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+enum Width {
+    Narrow,
+    Wide,
+}
+
 /// Takes the first sketch of the best run that fails, if any does. Each `attempt` has its own seeds.
 pub(super) fn take_first(search: &mut Search<'_>, attempt: u64) -> bool {
     let Some(runs) = WrittenRun::of_best(search) else { return false };
-    let mut forms = Vec::from_iter(runs.iter().map(|run| [false, true].map(|is_wide| run.sketches(is_wide))));
-    forms.retain(|[sketches, _]| !sketches.is_empty());
+    let sketches_of =
+        |run: &WrittenRun| Sketches { narrow: run.sketches(Width::Narrow), wide: run.sketches(Width::Wide) };
+    let mut forms = Vec::from_iter(runs.iter().map(sketches_of));
+    forms.retain(|form| !form.narrow.is_empty());
     let Some((usual, other)) = forms.first().zip(forms.last()) else { return false };
-    let limit = search.effort.cost + RUNS * search.effort.multiple * search.cost_of_best();
+    let cost_limit = search.effort.cost + RUNS * search.effort.multiple * search.cost_of_best();
     // With the seed of its start, the cluster has the same first leader.
     let first_seed = search.best.shared_start.map_or(search.seed(), |start| start.seed);
     for round in attempt * ROUNDS..(attempt + 1) * ROUNDS {
-        if limit <= search.effort.cost || search.is_over() {
+        if cost_limit <= search.effort.cost || search.is_over() {
             break;
         }
         // One round in 8 uses the other form of the written run, and 3 rounds in 4 use the wide sketches.
         let form = if round % 8 == 4 { other } else { usual };
-        let sketches = &form[usize::from(round % 4 != 0)];
-        // On ideal hosts, the later passes have less to remove.
+        let sketches = if round.is_multiple_of(4) { &form.narrow } else { &form.wide };
+        // Round 0 uses ideal hosts, which leave the later passes less to remove. Round 1 has the same seed.
         let build = |_: &Scenario, number: usize| {
             Some(if round == 0 { plain(&sketches[number]) } else { sketches[number].clone() })
         };
-        if search.take_at(first_seed.wrapping_add(round.saturating_sub(1)), sketches.len(), &build).is_some()
-        {
+        let seed = first_seed.wrapping_add(round.saturating_sub(1));
+        if search.take_at(seed, sketches.len(), &build).is_some() {
             return true;
         }
     }
@@ -73,34 +87,34 @@ impl WrittenRun {
     /// The sketches of this run, smallest first. There are none if the violation names no operation of the timeline. A
     /// wide sketch also includes the updates that its faults interrupted, and sends the wrongly answered read to every
     /// node.
-    fn sketches(&self, is_wide: bool) -> Vec<Scenario> {
-        let ranked = self.operations(|_, operation| operation.rank.is_some());
-        let Some(&first) = ranked.first() else { return Vec::new() };
-        let operations = self.timeline.0.iter().filter_map(|entry| entry.operation.as_ref());
-        let wrong = operations.clone().find(|operation| operation.rank == Some(0));
+    fn sketches(&self, width: Width) -> Vec<Scenario> {
+        let contradiction = self.operations(|_, operation| operation.is_in_contradiction());
+        let Some(&first) = contradiction.first() else { return Vec::new() };
+        let from = self.timeline.entries[first].event.at;
+        let mut operations = self.timeline.entries.iter().filter_map(|entry| entry.operation.as_ref());
+        let wrong = operations.find(|operation| operation.has_wrong_answer());
         let until = wrong.and_then(|operation| operation.ended).unwrap_or(self.end);
-        let keys = Vec::from_iter(operations.filter(|it| it.rank.is_some()).map(|it| &it.command.key));
-        let neighbors = self.operations(|at, it| {
-            it.rank.is_none() && !it.has_failed && at < until && keys.contains(&&it.command.key)
-        });
-        let neighbors = &neighbors[neighbors.len().saturating_sub(NEIGHBORS_MAX)..];
-        let episodes = self.episodes(self.timeline.0[first].event.at, until);
+
         // The first fault after an update may destroy it, and the last before the wrong answer may hide it.
-        let after_first = episodes.iter().find(|faults| first < faults[0]).or(episodes.first());
-        let [early, late] =
-            [after_first, episodes.last()].map(|faults| faults.map_or(&[][..], Vec::as_slice));
+        let episodes = self.episodes(from, until);
+        let first_episode = episodes.iter().find(|faults| first < faults[0]).or(episodes.first());
+        let early = self.events_of_episode(first_episode, width);
+        let late = self.events_of_episode(episodes.last(), width);
+        let both = [&early[..], &late].concat();
+        let tight = [late, early, both]
+            .map(|faults| self.sketch(&[&contradiction[..], &faults].concat(), Pace::Tight, width));
+
+        // The largest sketch also has faults that had just ended, because the cluster may still be recovering from them.
+        let shortly_before = Span(from.0.saturating_sub(self.gap_max.0 / 2));
+        let recent_faults = self.episodes(shortly_before, until).concat();
+        let loose = self.sketch(
+            &[contradiction, self.neighbors(until), recent_faults].concat(),
+            Pace::Loose,
+            Width::Narrow,
+        );
+
         let mut sketches = Vec::new();
-        let with_updates = |faults: &[usize]| {
-            [faults, &if is_wide { self.interrupted_updates(faults) } else { Vec::new() }].concat()
-        };
-        let [early, late] = [early, late].map(with_updates);
-        let few = [&late, &early, &[&early[..], &late].concat()]
-            .map(|others| self.sketch(&[&ranked[..], others].concat(), Pace::Tight, is_wide));
-        // The cluster may still be recovering from a fault that has just ended.
-        let recent =
-            self.episodes(Span(self.timeline.0[first].event.at.0.saturating_sub(self.gap_max.0 / 2)), until);
-        let all = self.sketch(&[&ranked, neighbors, &recent.concat()].concat(), Pace::Loose, false);
-        for sketch in few.into_iter().chain([all]) {
+        for sketch in tight.into_iter().chain([loose]) {
             if !sketches.contains(&sketch) {
                 sketches.push(sketch);
             }
@@ -108,46 +122,71 @@ impl WrittenRun {
         sketches
     }
 
+    /// The positions of an episode's faults, and in a wide sketch also of the updates that they interrupted.
+    fn events_of_episode(&self, faults: Option<&Vec<usize>>, width: Width) -> Vec<usize> {
+        let mut events = faults.cloned().unwrap_or_default();
+        if width == Width::Wide {
+            events.extend(self.interrupted_updates(&events));
+        }
+        events
+    }
+
+    /// The positions of the last operations before `until` that are not in the contradiction, but use its keys.
+    fn neighbors(&self, until: Span) -> Vec<usize> {
+        let operations = self.timeline.entries.iter().filter_map(|entry| entry.operation.as_ref());
+        let contradiction = operations.filter(|operation| operation.is_in_contradiction());
+        let keys = Vec::from_iter(contradiction.map(|operation| &operation.command.key));
+        let mut neighbors = self.operations(|at, operation| {
+            !operation.is_in_contradiction()
+                && !operation.has_failed
+                && at < until
+                && keys.contains(&&operation.command.key)
+        });
+        neighbors.split_off(neighbors.len().saturating_sub(NEIGHBORS_MAX))
+    }
+
+    /// The positions of the operations that are wanted, given the time of their event.
     fn operations(&self, is_wanted: impl Fn(Span, &Operation) -> bool) -> Vec<usize> {
         let is_wanted =
             |entry: &Entry| entry.operation.as_ref().is_some_and(|it| is_wanted(entry.event.at, it));
-        (0..self.timeline.0.len()).filter(|position| is_wanted(&self.timeline.0[*position])).collect()
+        (0..self.timeline.entries.len())
+            .filter(|position| is_wanted(&self.timeline.entries[*position]))
+            .collect()
     }
 
     /// The updates that were in progress during these `faults`. Such an update triggers a fault that waits for a write,
     /// and leaves the nodes with different data.
     fn interrupted_updates(&self, faults: &[usize]) -> Vec<usize> {
-        let time = |position: &usize| self.timeline.0[*position].event.at;
+        let time = |position: &usize| self.timeline.entries[*position].event.at;
         let Some((from, until)) = faults.first().map(time).zip(faults.last().map(time)) else {
             return Vec::new();
         };
-        let mut open = self.operations(|at, it| {
-            at <= until
-                && it.ended.is_none_or(|ended| from <= ended)
-                && !it.has_failed
-                && Command::parse(&it.command.text).is_ok_and(|command| !command.is_read())
+        let mut open = self.operations(|at, operation| {
+            let overlaps = at <= until && operation.ended.is_none_or(|ended| from <= ended);
+            overlaps
+                && !operation.has_failed
+                && Command::parse(&operation.command.text).is_ok_and(|command| !command.is_read())
         });
         open.split_off(open.len().saturating_sub(INTERRUPTED_MAX))
     }
 
     /// The positions of the faults that are in force between two times, grouped by the repair that ends them.
     fn episodes(&self, from: Span, until: Span) -> Vec<Vec<usize>> {
-        let entries = &self.timeline.0;
+        let entries = &self.timeline.entries;
         let mut episodes = Vec::<Vec<usize>>::new();
         for ((position, entry), is_repair) in entries.iter().enumerate().zip(self.timeline.repairs()) {
             let action = &entry.event.action;
-            let is_no_fault = matches!(action, Action::Invoke { .. }) || action.is_repair(&self.scenario);
-            if is_repair
-                || is_no_fault
-                || until <= entry.event.at
-                || self.timeline.is_over(position, from, &self.scenario)
-            {
+            let is_fault =
+                !is_repair && !matches!(action, Action::Invoke { .. }) && !action.is_repair(&self.scenario);
+            let is_in_force =
+                is_fault && entry.event.at < until && !self.timeline.is_over(position, from, &self.scenario);
+            if !is_in_force {
                 continue;
             }
-            match episodes
-                .iter_mut()
-                .find(|faults| entry.repair.is_some() && entries[faults[0]].repair == entry.repair)
-            {
+            let has_same_repair = |faults: &&mut Vec<usize>| {
+                entry.repair.is_some() && entries[faults[0]].repair == entry.repair
+            };
+            match episodes.iter_mut().find(has_same_repair) {
                 Some(faults) => faults.push(position),
                 None => episodes.push(vec![position]),
             }
@@ -155,11 +194,11 @@ impl WrittenRun {
         episodes
     }
 
-    /// A scenario with the `chosen` events, moved to the start of the run. With `asks_all`, every node gets the wrongly
+    /// A scenario with the `chosen` events, moved to the start of the run. In a wide one, every node gets the wrongly
     /// answered read.
-    fn sketch(&self, chosen: &[usize], pace: Pace, asks_all: bool) -> Scenario {
+    fn sketch(&self, chosen: &[usize], pace: Pace, width: Width) -> Scenario {
         let mut timeline = self.timeline.only(chosen, &self.scenario);
-        if asks_all {
+        if width == Width::Wide {
             timeline.extend(self.reads_of_other_nodes().unwrap_or_default());
             timeline.sort_shared_by_key(|event| event.at);
         }
@@ -168,12 +207,13 @@ impl WrittenRun {
         if let Some(first) = timeline.iter_mut().find(|event| is_operation(&event.action)) {
             make_unconditional(&mut first.action);
         }
-        let last = timeline
-            .iter()
-            .rfind(|event| is_operation(&event.action))
-            .filter(|_| !has_last_phase(&self.scenario));
-        let duration = last
-            .map_or(self.scenario.duration, |event| Span(event.at.0 + timeout).min(self.scenario.duration));
+        // The sketch ends soon after its last operation, unless the failure may need the checks after the faults.
+        let duration = match timeline.iter().rfind(|event| is_operation(&event.action)) {
+            Some(last) if !has_last_phase(&self.scenario) => {
+                Span(last.at.0 + timeout).min(self.scenario.duration)
+            }
+            _ => self.scenario.duration,
+        };
         timeline.retain(|event| event.at <= duration);
         let sketch = without_cuts_of_absent_clients(Scenario {
             timeline,
@@ -195,8 +235,10 @@ impl WrittenRun {
         let mut idle = Vec::new();
         let mut busy_until = ready;
         for event in &sketch.timeline {
-            idle.extend((busy_until < event.at).then_some(busy_until..event.at));
-            let entries = self.timeline.0.iter().filter(|entry| entry.event.at == event.at);
+            if busy_until < event.at {
+                idle.push(busy_until..event.at);
+            }
+            let entries = self.timeline.entries.iter().filter(|entry| entry.event.at == event.at);
             let ended = entries.filter_map(|entry| entry.operation.as_ref()?.ended).max();
             let length = match (&event.action, ended) {
                 (Action::Invoke { .. }, Some(ended)) => {
@@ -206,21 +248,21 @@ impl WrittenRun {
             };
             busy_until = busy_until.max(Span(event.at.0 + length.min(self.gap_max.0)));
         }
-        idle.extend(
-            (has_last_phase(sketch) && busy_until < sketch.duration).then_some(busy_until..sketch.duration),
-        );
+        if has_last_phase(sketch) && busy_until < sketch.duration {
+            idle.push(busy_until..sketch.duration);
+        }
         idle
     }
 
     /// Copies of the wrongly answered read for the other nodes, by additional clients. With another seed, a different
     /// node may lead or lag.
     fn reads_of_other_nodes(&self) -> Option<Vec<TimelineEvent>> {
-        let wrong =
-            &self.timeline.0[*self.operations(|_, operation| operation.rank == Some(0)).first()?].event;
+        let position = *self.operations(|_, operation| operation.has_wrong_answer()).first()?;
+        let wrong = &self.timeline.entries[position].event;
         let Action::Invoke { command, node: asked, read, .. } = &wrong.action else { return None };
-        Command::parse(command)
-            .ok()
-            .filter(|command| matches!(command, Command::Read { .. } | Command::ReadCounter { .. }))?;
+        if !matches!(Command::parse(command), Ok(Command::Read { .. } | Command::ReadCounter { .. })) {
+            return None;
+        }
         let nodes = (1..=self.scenario.cluster.servers())
             .map(|node| Some(Target::Node(node)))
             .filter(|node| node != asked);

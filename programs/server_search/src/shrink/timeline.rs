@@ -13,7 +13,9 @@ use seaworthy_search::output::explanation::Explanation;
 use std::collections::VecDeque;
 
 /// The events of a scenario, in chronological order.
-pub(super) struct Timeline(pub(super) Vec<Entry>);
+pub(super) struct Timeline {
+    pub(super) entries: Vec<Entry>,
+}
 
 pub(super) struct Entry {
     pub(super) event: TimelineEvent,
@@ -38,6 +40,16 @@ pub(super) struct Operation {
 /// The operations of a run, by the numbers of their clients.
 #[derive(Default)]
 pub(super) struct Operations(SortedMap<u32, VecDeque<Operation>>);
+
+impl Operation {
+    pub(super) fn is_in_contradiction(&self) -> bool {
+        self.rank.is_some()
+    }
+
+    pub(super) fn has_wrong_answer(&self) -> bool {
+        self.rank == Some(0)
+    }
+}
 
 impl Operations {
     /// Collects the operations of a recorded run. `offset` is added to the clients' numbers, to match those on the
@@ -95,7 +107,7 @@ impl Timeline {
             };
             Entry { event, operation, repair: None }
         };
-        Self(events.into_iter().map(entry).collect()).with_repairs(scenario)
+        Self { entries: events.into_iter().map(entry).collect() }.with_repairs(scenario)
     }
 
     /// Adds the `further` operations that begin within the scenario's duration, such as the final reads. Every
@@ -108,10 +120,10 @@ impl Timeline {
                 let command = operation.command.text.clone();
                 let action = Action::Invoke { client, command, node: None, stay: false, read: None };
                 let event = TimelineEvent { at: operation.began.since_start(), action };
-                self.0.push(Entry { event, operation: Some(operation), repair: None });
+                self.entries.push(Entry { event, operation: Some(operation), repair: None });
             }
         }
-        for Entry { event, operation, .. } in &mut self.0 {
+        for Entry { event, operation, .. } in &mut self.entries {
             if let (Action::Invoke { node, .. }, Some((at, asked))) =
                 (&mut event.action, operation.as_ref().and_then(|operation| operation.last_attempt))
             {
@@ -119,34 +131,36 @@ impl Timeline {
                 *node = Some(asked.into());
             }
         }
-        self.0.sort_shared_by_key(|entry| entry.event.at);
+        self.entries.sort_shared_by_key(|entry| entry.event.at);
         self.with_repairs(scenario)
     }
 
     fn with_repairs(mut self, scenario: &Scenario) -> Self {
-        for position in 0..self.0.len() {
-            let begun = self.0[position].event.action.begins(scenario);
+        for position in 0..self.entries.len() {
+            let begun = self.entries[position].event.action.begins(scenario);
             let ends = |fault: OngoingFault| {
-                (position + 1..self.0.len())
-                    .find(|later| fault.is_ended_by(&self.0[*later].event.action, scenario))
+                (position + 1..self.entries.len())
+                    .find(|later| fault.is_ended_by(&self.entries[*later].event.action, scenario))
             };
-            self.0[position].repair = begun.and_then(ends);
+            self.entries[position].repair = begun.and_then(ends);
         }
         self
     }
 
     /// For each event, whether it ends a fault.
     pub(super) fn repairs(&self) -> Vec<bool> {
-        let mut is_repair = vec![false; self.0.len()];
-        self.0.iter().filter_map(|entry| entry.repair).for_each(|repair| is_repair[repair] = true);
+        let mut is_repair = vec![false; self.entries.len()];
+        for repair in self.entries.iter().filter_map(|entry| entry.repair) {
+            is_repair[repair] = true;
+        }
         is_repair
     }
 
     /// Whether the event at this position, and the fault that it begins, are over before `at`.
     pub(super) fn is_over(&self, position: usize, at: Span, scenario: &Scenario) -> bool {
-        let Entry { event, repair, .. } = &self.0[position];
+        let Entry { event, repair, .. } = &self.entries[position];
         match repair {
-            Some(repair) => self.0[*repair].event.at < at,
+            Some(repair) => self.entries[*repair].event.at < at,
             None => event.at < at && event.action.begins(scenario).is_none(),
         }
     }
@@ -155,31 +169,35 @@ impl Timeline {
     pub(super) fn only(&self, chosen: &[usize], scenario: &Scenario) -> Vec<TimelineEvent> {
         let mut events = Vec::new();
         let mut in_force = Vec::<OngoingFault<'_>>::new();
-        for (position, Entry { event, .. }) in self.0.iter().enumerate() {
+        for (position, Entry { event, .. }) in self.entries.iter().enumerate() {
             let ended = in_force.extract_if(.., |fault| fault.is_ended_by(&event.action, scenario)).count();
-            if chosen.contains(&position) {
+            let is_chosen = chosen.contains(&position);
+            if is_chosen {
                 match event.action.begins(scenario) {
                     Some(OngoingFault::Down(nodes)) => {
                         in_force.extend(nodes.chunks(1).map(OngoingFault::Down))
                     }
                     other => in_force.extend(other),
                 }
-            } else if ended == 0 {
-                continue;
             }
-            events.push(event.clone());
+            if is_chosen || 0 < ended {
+                events.push(event.clone());
+            }
         }
         events
     }
 
     /// The events that are not removed. A repair is removed together with the last of its faults.
     pub(super) fn without(&self, is_removed: &[bool]) -> Vec<TimelineEvent> {
-        let mut is_idle = self.repairs();
-        for (entry, _) in self.0.iter().zip(is_removed).filter(|(_, is_removed)| !**is_removed) {
-            entry.repair.into_iter().for_each(|repair| is_idle[repair] = false);
+        let mut is_needless_repair = self.repairs();
+        for (entry, _) in self.entries.iter().zip(is_removed).filter(|(_, is_removed)| !**is_removed) {
+            if let Some(repair) = entry.repair {
+                is_needless_repair[repair] = false;
+            }
         }
-        let kept = (0..self.0.len()).filter(|position| !is_removed[*position] && !is_idle[*position]);
-        kept.map(|position| self.0[position].event.clone()).collect()
+        let kept = (0..self.entries.len())
+            .filter(|position| !is_removed[*position] && !is_needless_repair[*position]);
+        kept.map(|position| self.entries[position].event.clone()).collect()
     }
 }
 

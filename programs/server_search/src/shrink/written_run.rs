@@ -27,11 +27,21 @@ pub(super) struct WrittenRun {
     pub(super) end: Span,
 }
 
+/// The recorded run that is to be written out.
+struct Source<'a> {
+    system: &'a Declaration,
+    best: &'a Scenario,
+    report: &'a RunReport,
+    recording: &'a Recording,
+    election_timeout: Span,
+    end: Span,
+}
+
 impl WrittenRun {
     /// Writes out the best run so far, in one or two forms. Returns `None` if it can't be recorded.
     pub(super) fn of_best(search: &Search<'_>) -> Option<Vec<Self>> {
         let (report, recording) = search.recorded()?;
-        let unit = search.longest_election_timeout();
+        let election_timeout = search.longest_election_timeout();
         let healed = recording.trace.iter().find(|line| matches!(line.record, Some(Record::Healed)));
         let end = healed.map_or(report.virtual_time, |line| line.at.since_start());
         // The last phase is the recovery after the faults. A failure there may need the phase itself, or only its
@@ -45,19 +55,14 @@ impl WrittenRun {
         };
         let best = Scenario { duration: search.best.duration.min(end), ..search.best.clone() };
         let system = &search.system().declaration;
-        let written =
-            |writes_end: &bool| Self::of(system, &best, (&report, &recording), *writes_end, [unit, end]);
-        Some(ends.iter().map(written).collect())
+        let source =
+            Source { system, best: &best, report: &report, recording: &recording, election_timeout, end };
+        Some(ends.iter().map(|writes_end| Self::of(&source, *writes_end)).collect())
     }
 
     /// With `writes_end`, the repairs and operations of the last phase are on the timeline, in place of that phase.
-    fn of(
-        system: &Declaration,
-        best: &Scenario,
-        (report, recording): (&RunReport, &Recording),
-        writes_end: bool,
-        [unit, end]: [Span; 2],
-    ) -> Self {
+    fn of(source: &Source<'_>, writes_end: bool) -> Self {
+        let Source { system, best, report, recording, election_timeout, end } = *source;
         let mut scenario = written_unchanged(best, recording, report, [true, writes_end]);
         scenario.read_back = scenario.read_back.map(|reads_back| reads_back && !writes_end);
         scenario.timeline.retain(|event| system.supports_action(&event.action));
@@ -65,13 +70,15 @@ impl WrittenRun {
             HistoryEvent::Completed { completion: Completion::Ok(_), at, .. } => Some(at.since_start()),
             _ => None,
         });
-        if let Some(first_answer) = first_answer.filter(|_| scenario.faults_after_first_answer) {
+        if let Some(first_answer) = first_answer
+            && scenario.faults_after_first_answer
+        {
             begin_faults_at(&mut scenario, first_answer);
         }
         let offset = scenario.workload.as_ref().map_or(0, |workload| workload.clients);
         let mut operations = Operations::of(report, recording, offset);
         let mut timeline = Timeline::of(&scenario, &mut operations).with_last_attempts(&scenario, operations);
-        for event in timeline.0.iter_mut().map(|entry| &mut entry.event).chain(&mut scenario.timeline) {
+        for event in timeline.entries.iter_mut().map(|entry| &mut entry.event).chain(&mut scenario.timeline) {
             let is_written = best.timeline.iter().any(|written| written.action == event.action);
             // The node of a confirm is left open, because after a removal it may follow a take at another node.
             if let Action::Invoke { command, node, .. } = &mut event.action
@@ -82,7 +89,7 @@ impl WrittenRun {
                 *node = None;
             }
         }
-        let gap_max = Span(2 * unit.0);
+        let gap_max = Span(2 * election_timeout.0);
         let ready =
             first_answer.map_or(gap_max, |at| Span((at.0 + at.0 / 8).next_multiple_of(Span::millis(100).0)));
         Self { scenario, timeline, ready, gap_max, end }

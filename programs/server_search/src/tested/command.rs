@@ -15,6 +15,9 @@ const SEPARATORS: &str = "=;:|&()<[]{},";
 const CODE_EXTENSIONS: [&str; 14] =
     ["py", "js", "mjs", "cjs", "ts", "mts", "go", "java", "class", "jar", "rb", "sh", "so", "wasm"];
 
+#[cfg(unix)]
+const OWNER_MAY_EXECUTE: u32 = 0o100;
+
 /// Limits how far we search a folder such as `.`.
 const DEPTH_MAX: usize = 8;
 const ENTRIES_MAX: usize = 2_000;
@@ -71,9 +74,11 @@ fn words(command: &str) -> Vec<&str> {
         }
     }
     all.retain(|word| !word.is_empty());
-    let is_written =
-        |position: usize| all[position].contains('>') || 0 < position && all[position - 1].ends_with('>');
-    (0..all.len()).filter(|position| !is_written(*position)).map(|position| all[position]).collect()
+    let is_redirection = |position: usize| {
+        let follows_redirection = 0 < position && all[position - 1].ends_with('>');
+        all[position].contains('>') || follows_redirection
+    };
+    (0..all.len()).filter(|position| !is_redirection(*position)).map(|position| all[position]).collect()
 }
 
 fn in_search_path(name: &str) -> Option<PathBuf> {
@@ -90,7 +95,8 @@ fn has_code_extension(path: &Path) -> bool {
 
 fn is_code(path: &Path) -> bool {
     #[cfg(unix)]
-    if path.metadata().is_ok_and(|file| std::os::unix::fs::MetadataExt::mode(&file) & 0o100 != 0) {
+    if path.metadata().is_ok_and(|file| std::os::unix::fs::MetadataExt::mode(&file) & OWNER_MAY_EXECUTE != 0)
+    {
         return true;
     }
     has_code_extension(path)
@@ -129,14 +135,19 @@ fn code_below(folder: &Path) -> BTreeSet<PathBuf> {
 fn with_modules(script: PathBuf) -> Vec<PathBuf> {
     let top = script.with_file_name("");
     let mut files = vec![script];
+    // `files` is also the queue of scripts to read.
     let mut next = 0;
     while let Some(path) = files.get(next).cloned() {
         next += 1;
         let is_script = path.metadata().is_ok_and(|file| file.len() <= SCRIPT_BYTES_MAX);
-        let Some(extension) = path.extension().filter(|_| is_script) else { continue };
+        let Some(extension) = path.extension() else { continue };
+        if !is_script {
+            continue;
+        }
         let text = fs::read_to_string(&path).unwrap_or_default();
         let names = text.split(|character: char| !character.is_alphanumeric() && !"_-".contains(character));
         let mut names = BTreeSet::from_iter(names.filter(|name| !name.is_empty()));
+        // Python and JavaScript load these modules of a folder without naming them.
         names.extend(["__init__", "index"]);
         let mut folders = vec![(top.clone(), 0), (path.with_file_name(""), 0)];
         while let Some((folder, depth)) = folders.pop() {

@@ -17,6 +17,10 @@ const LINKER_CACHE: &str = "/etc/ld.so.cache";
 /// Python's bytecode records when its source was modified, so it differs between checkouts.
 const BYTECODE_FOLDER: &str = "__pycache__";
 
+/// Whether a file is tracked by its content, or only by what kind of entry it is.
+const WITH_HASH: bool = true;
+const WITHOUT_HASH: bool = false;
+
 pub(crate) struct ProgramFiles {
     /// Where relative names start.
     folder: PathBuf,
@@ -67,12 +71,13 @@ impl ProgramFiles {
                 Word::Text(name) => (Part { name, hash: None }, None),
                 Word::Data(path) => {
                     let stamp = Stamp::at(&path);
-                    let hash = hash(&path).ok().filter(|_| !start.precedes(stamp));
+                    // A file that was written since the start is an output, so its content doesn't identify the program.
+                    let hash = if start.precedes(stamp) { None } else { hash(&path).ok() };
                     (Part { name: path.display().to_string(), hash }, stamp)
                 }
                 Word::Code(path) => {
                     let name = files.name_of(&fs::canonicalize(&path).unwrap_or(path));
-                    let state = files.note(&mut files.seen(), name.clone(), true, None);
+                    let state = files.note(&mut files.seen(), name.clone(), WITH_HASH, None);
                     let hash = if let FileState::File(hash) = state { hash } else { None };
                     (Part { name, hash }, None)
                 }
@@ -107,32 +112,48 @@ impl ProgramFiles {
             if self.folder.starts_with(&real) || path == LINKER_CACHE || is_in_image(path) {
                 continue;
             }
-            let name = self.name_of(path);
-            let is_own = Path::new(&name).is_relative();
             let is_listed = path.parent().is_some_and(|folder| listed.contains(folder));
-            let (name, with_hash) = match lookup {
-                Lookup::Content(_) => {
-                    (source_of_bytecode(path).map_or(name, |source| self.name_of(&source)), true)
-                }
-                _ if path.iter().any(|part| part == BYTECODE_FOLDER) => continue,
-                // Only the project's own folders are hashed. Results and logs appear in the current folder, and other
-                // packages in the machine's folders.
-                Lookup::Listing(_) => {
-                    (name, is_own && !fs::canonicalize(".").is_ok_and(|it| it.starts_with(&real)))
-                }
-                // A listing looks at all its entries, whether the program uses them or not.
-                _ if is_listed && real.symlink_metadata().is_ok_and(|it| !(is_own && it.is_symlink())) => {
-                    continue;
-                }
-                _ => (name, false),
-            };
-            self.note(&mut seen, name, with_hash, Some(start));
+            if let Some((name, with_hash)) = self.file_to_track(lookup, path, &real, is_listed) {
+                self.note(&mut seen, name, with_hash, Some(start));
+            }
         }
+    }
+
+    /// Decides which file a `lookup` of `path` makes part of the program, if any, and whether to hash it. `real` is the
+    /// absolute path, and `is_listed` says that the run has also listed its folder.
+    fn file_to_track(
+        &self,
+        lookup: &Lookup,
+        path: &Path,
+        real: &Path,
+        is_listed: bool,
+    ) -> Option<(String, bool)> {
+        let name = self.name_of(path);
+        if matches!(lookup, Lookup::Content(_)) {
+            let name = source_of_bytecode(path).map_or(name, |source| self.name_of(&source));
+            return Some((name, WITH_HASH));
+        }
+        if path.iter().any(|part| part == BYTECODE_FOLDER) {
+            return None;
+        }
+        let is_in_project = Path::new(&name).is_relative();
+        if matches!(lookup, Lookup::Listing(_)) {
+            // Only the project's own folders are hashed. Results and logs appear in the current folder, and other packages
+            // in the machine's folders.
+            let holds_current_folder =
+                || fs::canonicalize(".").is_ok_and(|current| current.starts_with(real));
+            return Some((name, is_in_project && !holds_current_folder()));
+        }
+        // Skip the entries of a listed folder, apart from the project's links: a listing looks at all of them, whether the
+        // program uses them or not.
+        let is_mere_entry =
+            is_listed && real.symlink_metadata().is_ok_and(|entry| !(is_in_project && entry.is_symlink()));
+        if is_mere_entry { None } else { Some((name, WITHOUT_HASH)) }
     }
 
     /// Notes a file that Seaworthy itself has read for the program.
     pub(crate) fn note_file(&self, path: &Path) {
-        self.note(&mut self.seen(), self.name_of(path), true, None);
+        self.note(&mut self.seen(), self.name_of(path), WITH_HASH, None);
     }
 
     /// Notes a file, and returns the state in which it was first seen. If it was modified after `start`, it counts as
@@ -189,7 +210,7 @@ impl TestedFiles for ProgramFiles {
     fn tested(&self) -> TestedProgram {
         let part = |(part, stamp): &(Part, Option<Stamp>)| {
             let is_output = stamp.is_some() && *stamp != Stamp::at(Path::new(&part.name));
-            Part { name: part.name.clone(), hash: part.hash.clone().filter(|_| !is_output) }
+            Part { name: part.name.clone(), hash: if is_output { None } else { part.hash.clone() } }
         };
         let seen = self.seen();
         let files = seen.files.iter().filter(|_| !self.is_command);
