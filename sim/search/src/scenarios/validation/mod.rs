@@ -158,7 +158,9 @@ impl Validator<'_> {
             self.report("E0220", &Path::ROOT.key("cluster").key("nodes"), message, help);
         }
         let unsupported = remove_unsupported(&mut self.scenario.clone(), &self.system.declaration);
-        for part in unsupported.into_iter().take(LIMIT - self.problems.len()) {
+        let room = LIMIT - self.problems.len();
+        self.omitted += unsupported.len().saturating_sub(room);
+        for part in unsupported.into_iter().take(room) {
             let (what, help) = self.refusal(part.needs);
             let message = format!("{name} does not support {what}");
             self.problems.push(Problem { code: "E0220", message, path: part.path, help: help.into() });
@@ -392,5 +394,19 @@ fn longest(distribution: &Distribution) -> Span {
         Distribution::Uniform { min, max } => *min.max(max),
         Distribution::LogNormal { median, p99 } => *median.max(p99),
         Distribution::HeavyTail { min, max, tail, .. } => *min.max(max).max(tail),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::scenarios::parse;
+    use serde_json::json;
+
+    #[test]
+    fn unsupported_actions_beyond_the_limit_are_counted() {
+        let action = json!({"at": "1s", "do": {"test": {"command": "eventually_x"}}});
+        let scenario = json!({"name": "a", "claim": "It holds.", "timeline": vec![action; 150]});
+        let diagnostics = parse("a.json", &scenario.to_string()).unwrap_err();
+        assert_eq!((diagnostics.problems.len(), diagnostics.omitted), (100, 50));
     }
 }
