@@ -20,7 +20,7 @@ fn the_node_that_an_episode_means_to_lead_usually_does() {
     for episode in Episode::all_for(simulator.system()) {
         let is_right = |seed: &u64| {
             let mut script = Script::new(*seed, simulator.system());
-            script.begin_episodes();
+            script.start_cluster_for_episodes();
             script.episode(episode);
             script.schedule.wait(script.heartbeat_round());
             let meant = script.leader;
@@ -56,8 +56,9 @@ fn any_round_of_seeds_pairs_every_kind_with_every_change() {
         (Episode::all_for(&system), Vec::from_iter(survey_of(&system).kinds.keys().copied()));
     for first in [0, 1_234] {
         let seeds = first..first + pairs(&system);
-        let tried =
-            BTreeSet::from_iter(seeds.map(|seed| Script::new(seed, &system).pair_in_turn(&changes, &kinds)));
+        let tried = BTreeSet::from_iter(
+            seeds.map(|seed| Script::new(seed, &system).change_and_kind_of_seed(&changes, &kinds)),
+        );
         assert_eq!(tried.len(), changes.len() * kinds.len());
     }
 }
@@ -68,7 +69,7 @@ fn the_kind_whose_turn_it_is_usually_arrives_late() {
     let (changes, kinds) =
         (Episode::all_for(&system), Vec::from_iter(survey_of(&system).kinds.keys().copied()));
     let is_late = |seed: &u64| {
-        let kind = Script::new(*seed, &system).pair_in_turn(&changes, &kinds).1;
+        let kind = Script::new(*seed, &system).change_and_kind_of_seed(&changes, &kinds).1;
         let rules = LATE_MESSAGES.scenario(*seed, &system).rules;
         rules.iter().any(|rule| {
             rule.kind == kind && matches!(rule.verdict, Verdict::Delay(_) | Verdict::Duplicate(_))
