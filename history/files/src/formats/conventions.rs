@@ -155,6 +155,35 @@ impl Sample {
             _ => {}
         }
     }
+
+    /// Whether times order the events, rather than lines, if the user hasn't chosen.
+    fn uses_times_by_default(&self, format: Format) -> bool {
+        if self.jepsen.is_evident(format) {
+            false
+        } else if self.has_whole_operations && self.precisions.differ() {
+            // Only their times can tell whether whole operations overlap.
+            true
+        } else if self.has_unset_times {
+            self.has_unsorted_times
+        } else if format == Format::Edn || self.has_command_events {
+            self.has_unsorted_times && !self.lacks_times
+        } else {
+            true
+        }
+    }
+
+    /// See [`Conventions::intervals`].
+    fn intervals(&self, options: &ReadOptions) -> Option<Intervals> {
+        let has_coarse_unit = self.converts_times && self.precisions.differ();
+        let rounding = match options.rounding {
+            Some(Rounding::None) => return None,
+            Some(chosen) => chosen,
+            None if has_coarse_unit || options.intervals.is_some() => Rounding::Down,
+            None => return None,
+        };
+        let padded_step = options.intervals.and_then(|intervals| intervals.padded_step);
+        Some(Intervals { rounding, padded_step })
+    }
 }
 
 /// The conventions of one file.
@@ -188,28 +217,11 @@ pub(crate) struct Conventions {
 
 impl Conventions {
     pub(super) fn new(format: Format, options: &ReadOptions, sample: Sample) -> Self {
-        let is_from_jepsen = sample.jepsen.is_evident(format);
-        let uses_times = if is_from_jepsen {
-            false
-        } else if sample.has_whole_operations && sample.precisions.differ() {
-            // Only their times can tell whether whole operations overlap.
-            true
-        } else if sample.has_unset_times {
-            sample.has_unsorted_times
-        } else if format == Format::Edn || sample.has_command_events {
-            sample.has_unsorted_times && !sample.lacks_times
-        } else {
-            true
-        };
-        let are_pairs_keys = !(sample.writes_lists && sample.has_other_than_pairs);
-        let has_coarse_unit = sample.converts_times && sample.precisions.differ();
-        let rounding =
-            options.rounding.or((has_coarse_unit || options.intervals.is_some()).then_some(Rounding::Down));
-        let padded_step = options.intervals.and_then(|intervals| intervals.padded_step);
+        let are_lists_values = sample.writes_lists && sample.has_other_than_pairs;
+        let are_pairs_keys = !are_lists_values;
+        let has_keys = are_pairs_keys && sample.has_pairs;
         Self {
-            intervals: rounding
-                .filter(|rounding| *rounding != Rounding::None)
-                .map(|rounding| Intervals { rounding, padded_step }),
+            intervals: sample.intervals(options),
             converts_times: sample.converts_times,
             distrusts_last_line: options.distrusts_last_line,
             are_pairs_keys,
@@ -217,7 +229,7 @@ impl Conventions {
             may_nil_be_unknown: options
                 .is_nil_unknown
                 .unwrap_or(matches!(format, Format::Edn | Format::JepsenLog)),
-            uses_times: options.uses_times.unwrap_or(uses_times),
+            uses_times: options.uses_times.unwrap_or(sample.uses_times_by_default(format)),
             orders_same_time: options.orders_same_time,
             are_digits_text: options.are_digits_text,
             has_appends: sample.has_appends,
@@ -225,15 +237,10 @@ impl Conventions {
             writes_nil: false,
             origins: options.is_for_rules.then(Origins::default),
             observed: Observed {
-                has_keys: are_pairs_keys && sample.has_pairs,
-                is_from_jepsen,
+                has_keys,
+                is_from_jepsen: sample.jepsen.is_evident(format),
                 may_be_from_jepsen: sample.jepsen.is_possible(),
-                words: ValueWords::new(
-                    &options.values,
-                    options.guesses_nil,
-                    are_pairs_keys && sample.has_pairs,
-                    sample.has_appends,
-                ),
+                words: ValueWords::new(&options.values, options.guesses_nil, has_keys, sample.has_appends),
                 ..Observed::default()
             },
         }
@@ -255,12 +262,12 @@ impl Conventions {
             );
             return Err(mistake.maybe_truncated_if(time < last));
         }
-        let time = self.stated_time(event);
-        self.apply(event);
+        let stated_time = self.stated_time(event);
+        self.apply_to_time(event);
+        self.apply_to_key_and_value(event);
         event.is_nil_unknown &= self.may_nil_be_unknown;
-        if matches!(event.value, Some(Data::Text(_) | Data::List(_)))
-            || !self.observed.words.chosen.is_empty()
-        {
+        let may_have_words = matches!(event.value, Some(Data::Text(_) | Data::List(_)));
+        if may_have_words || !self.observed.words.chosen.is_empty() {
             self.observed.has_constraining_answers |= self.observed.words.apply(event);
         }
         if matches!(event.function, Function::Acquire | Function::Release)
@@ -271,7 +278,7 @@ impl Conventions {
         }
         match &mut self.origins {
             None => visit(event)?,
-            Some(origins) => origins.pass(event, time, visit)?,
+            Some(origins) => origins.pass(event, stated_time, visit)?,
         }
         self.observed.answered += usize::from(event.kind == EventKind::Ok);
         self.observed.has_failures |= event.kind.is_without_answer();
@@ -285,16 +292,17 @@ impl Conventions {
     #[inline(always)]
     fn stated_time(&self, event: &Event<'_>) -> Option<u64> {
         let rounded_down = Intervals { rounding: Rounding::Down, padded_step: None };
-        match self.intervals.or(self.converts_times.then_some(rounded_down)) {
-            Some(intervals) => {
-                event.timestamp.map(|timestamp| intervals.edge(timestamp, event.kind.is_end()))
-            }
-            None => event.time,
-        }
+        let intervals = match self.intervals {
+            Some(intervals) => intervals,
+            None if self.converts_times => rounded_down,
+            None => return event.time,
+        };
+        event.timestamp.map(|timestamp| intervals.edge(timestamp, event.kind.is_end()))
     }
 
+    /// Records the event's time, and then widens it, or removes it if lines order the events.
     #[inline(always)]
-    fn apply(&mut self, event: &mut Event<'_>) {
+    fn apply_to_time(&mut self, event: &mut Event<'_>) {
         if let Some(timestamp) = event.timestamp {
             let time = timestamp.time;
             self.observed.precisions.add(timestamp, event.kind.is_end());
@@ -312,6 +320,10 @@ impl Conventions {
                 event.time = Some(intervals.edge(timestamp, event.kind.is_end()));
             }
         }
+    }
+
+    #[inline(always)]
+    fn apply_to_key_and_value(&mut self, event: &mut Event<'_>) {
         if let Some(key) = &mut event.key {
             self.observed.has_keys = true;
             self.apply_to_digits(key);
@@ -353,6 +365,7 @@ impl Conventions {
             _ => {}
         }
         self.apply_to_data(value, is_read);
+        // Split `[key transaction]` into the event's key and value.
         if let (Function::Transaction, None, Data::List(items)) = (event.function, &event.key, value)
             && matches!(items[..], [Data::Integer(_) | Data::Text(_), Data::List(_) | Data::Nil])
         {
@@ -409,13 +422,13 @@ fn ends_with_unknown_word(event: &Event<'_>) -> bool {
 
 /// Turns the argument of a compare-and-set into a pair if it is a map such as `{"from": 1, "to": 2}`.
 fn unpack_named_pair(value: &mut Data<'_>) {
-    let find = |starts: &[&str]| {
-        let is_wanted = |name| starts.iter().any(|start| normalized(name).starts_with(start));
+    let field_starting_with = |prefixes: &[&str]| {
+        let is_wanted = |name| prefixes.iter().any(|prefix| normalized(name).starts_with(prefix));
         value.fields()?.find(|(name, _)| is_wanted(*name)).map(|(_, data)| data.clone())
     };
     if value.is_pair()
-        && let Some(expected) = find(&["from", "old", "exp", "prev", "comp"])
-        && let Some(new) = find(&["to", "new", "next", "val", "swap", "update", "desired"])
+        && let Some(expected) = field_starting_with(&["from", "old", "exp", "prev", "comp"])
+        && let Some(new) = field_starting_with(&["to", "new", "next", "val", "swap", "update", "desired"])
     {
         *value = Data::List(vec![expected, new]);
     }

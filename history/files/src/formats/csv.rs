@@ -51,12 +51,12 @@ impl TableReader {
         }
     }
 
-    /// Reads the first row of `text`, and returns its length. `ends` says whether the file ends with `text`.
+    /// Reads the first row of `text`, and returns its length. `is_final_text` says whether the file ends with `text`.
     pub(super) fn next(
         &mut self,
         records: &mut RecordReader,
         text: &str,
-        ends: bool,
+        is_final_text: bool,
         visit: &mut Visit<'_>,
     ) -> Result<usize, Stop> {
         // Concatenated files keep their byte order marks.
@@ -65,29 +65,21 @@ impl TableReader {
         }
         let line = match memchr2(b'\n', b'\r', text.as_bytes()) {
             Some(length) => &text[..length],
-            None if ends && !text.is_empty() => text,
+            None if is_final_text && !text.is_empty() => text,
             None => return Err(Stop::Incomplete),
         };
-        let row = self.cells.row(text, ends);
+        let row = self.cells.row(text, is_final_text);
         let cells = row.as_deref().unwrap_or_default();
-        let fits = self.fits(cells, records);
+        let matches_columns = self.matches_columns(cells, records);
         let is_first = self.fields.is_empty();
-        let is_data = || cells.iter().any(|cell| matches!(cell.data(false), Data::Integer(_)));
         // The first line is always tried as a header, because one such as `call,return,op` also looks like a
         // row.
-        if (is_first || !fits) && !is_data() && self.adopt_header(line, &mut records.names) {
+        let may_be_header = (is_first || !matches_columns) && !has_integer(cells);
+        if may_be_header && self.adopt_header(line, &mut records.names) {
             return Ok(after_line_end(text, line.len()));
         }
-        if !fits {
-            // Spreadsheets write an empty row as a line of separators.
-            let is_empty = line.bytes().all(|byte| byte == b' ' || SEPARATORS.contains(&byte));
-            if is_empty
-                || line.starts_with("# ")
-                || line.starts_with("//")
-                || (line.starts_with('#') && !is_data())
-            {
-                return Ok(after_line_end(text, line.len()));
-            }
+        if !matches_columns && is_empty_or_comment(line, cells) {
+            return Ok(after_line_end(text, line.len()));
         }
         let cells = row?;
         let end = cells.last().map_or(0, |cell| cell.end);
@@ -104,16 +96,15 @@ impl TableReader {
                 field.role,
                 Some(Role::Key | Role::Value | Role::Input | Role::Output | Role::Expected | Role::New)
             );
-            self.has_spaces |=
-                is_content && !cell.is_quoted && cell.text.trim_ascii().len() < cell.text.len();
-            let data = match cell.data(is_content && (cell.is_quoted || self.keeps_spaces)) {
-                Data::Nil if is_content && records.words.is_text(cell.text.trim_ascii()) => {
-                    Data::Text(cell.text.trim_ascii().into())
-                }
+            let word = cell.text.trim_ascii();
+            self.has_spaces |= is_content && !cell.is_quoted && word.len() < cell.text.len();
+            let keeps_spaces = is_content && (cell.is_quoted || self.keeps_spaces);
+            let data = match cell.data(keeps_spaces) {
+                Data::Nil if is_content && records.words.is_text(word) => Data::Text(word.into()),
                 data => data,
             };
-            if is_content && data == Data::Nil && !cell.text.trim_ascii().is_empty() {
-                records.nil_cell.get_or_insert_with(|| cell.text.trim_ascii().to_owned());
+            if is_content && data == Data::Nil && !word.is_empty() {
+                records.nil_cell.get_or_insert_with(|| word.to_owned());
             }
             record.add(*field, data, cell.at as u32, &mut records.names);
         }
@@ -123,14 +114,14 @@ impl TableReader {
 
     /// What could be missing from a last row that has no line break.
     pub(super) fn missing_from(&mut self, line: &str, records: &RecordReader) -> Missing {
-        let cells = self.cells.row(line, true).unwrap_or_default();
+        let cells = self.cells.whole_row(line).unwrap_or_default();
         // Without a header, a row need not have all columns, so we can't tell whether this one lacks some.
         let is_short = self.has_header && cells.len() < self.columns.len();
         if is_short {
             return Missing::Cells;
         }
         let Some(last) = cells.last() else { return Missing::Cells };
-        if last.is_quoted || matches!(last.data(false), Data::List(_)) {
+        if last.is_quoted || matches!(last.trimmed_data(), Data::List(_)) {
             return Missing::Nothing;
         }
         let word = last.text.trim_ascii();
@@ -140,10 +131,10 @@ impl TableReader {
 
     /// Whether these cells are a data row, even if the line starts like a comment. That is so if some cell
     /// matches its column.
-    fn fits(&self, cells: &[Cell<'_>], records: &RecordReader) -> bool {
+    fn matches_columns(&self, cells: &[Cell<'_>], records: &RecordReader) -> bool {
         self.columns.iter().zip(cells).any(|(role, cell)| {
             let word = cell.text.trim_ascii();
-            let is_whole = self.columns.len() <= cells.len();
+            let has_all_columns = self.columns.len() <= cells.len();
             match role {
                 Some(Role::Kind) if EventKind::of_name(word).is_some() => true,
                 Some(Role::Kind | Role::Function) => {
@@ -151,7 +142,7 @@ impl TableReader {
                         && records.words.function(word).is_some_and(|function| function != Function::Command)
                 }
                 Some(Role::Time | Role::Start | Role::End) => {
-                    is_whole && word.starts_with(|first: char| first.is_ascii_digit())
+                    has_all_columns && word.starts_with(|first: char| first.is_ascii_digit())
                 }
                 _ => false,
             }
@@ -177,9 +168,10 @@ impl TableReader {
     /// If this line is a header, adopts its columns and its separator, and returns true.
     fn adopt_header(&mut self, line: &str, names: &mut Names) -> bool {
         let Some((separator, titles)) = header(line, names) else { return false };
-        let before =
-            std::mem::replace(&mut self.fields, titles.iter().map(|title| names.observe(title)).collect());
-        self.has_other_header |= self.has_header && before != self.fields;
+        let fields: Vec<Field> = titles.iter().map(|title| names.observe(title)).collect();
+        self.has_other_header |= self.has_header && fields != self.fields;
+        self.fields = fields;
+        // If a column is repeated, only the first one keeps its role.
         for index in 0..self.fields.len() {
             if self.fields[..index].contains(&self.fields[index]) {
                 self.fields[index].role = None;
@@ -195,19 +187,31 @@ impl TableReader {
 /// The separator and the names of the columns, if this line is a header.
 pub(super) fn header(line: &str, names: &Names) -> Option<(u8, Vec<String>)> {
     SEPARATORS.into_iter().filter(|separator| line.as_bytes().contains(separator)).find_map(|separator| {
-        let cells = CellReader::new(separator).row(line, true).ok()?;
+        let cells = CellReader::new(separator).whole_row(line).ok()?;
         let has = |role| cells.iter().any(|cell| names.role(&cell.text).is_some_and(|found| found.0 == role));
         let has_events = has(Role::Process) && (has(Role::Kind) || has(Role::Outcome));
         let has_value = has(Role::Value) || has(Role::Input);
         let has_operation = has(Role::Function) || has(Role::Command) || (has(Role::Kind) && has_value);
         // The times aren't required here. If only their names are unusual, the first row gets an error that
         // says how to name them.
-        let is_header = has_operation
-            && (has_events
-                || (has(Role::Start) && (has(Role::End) || has(Role::Duration)))
-                || (has(Role::Process) && has_value));
+        let has_start_and_end = has(Role::Start) && (has(Role::End) || has(Role::Duration));
+        let is_header =
+            has_operation && (has_events || has_start_and_end || (has(Role::Process) && has_value));
         is_header.then(|| (separator, cells.into_iter().map(|cell| cell.text.into_owned()).collect()))
     })
+}
+
+fn has_integer(cells: &[Cell<'_>]) -> bool {
+    cells.iter().any(|cell| matches!(cell.trimmed_data(), Data::Integer(_)))
+}
+
+fn is_empty_or_comment(line: &str, cells: &[Cell<'_>]) -> bool {
+    // Spreadsheets write an empty row as a line of separators.
+    let is_empty = line.bytes().all(|byte| byte == b' ' || SEPARATORS.contains(&byte));
+    is_empty
+        || line.starts_with("# ")
+        || line.starts_with("//")
+        || (line.starts_with('#') && !has_integer(cells))
 }
 
 /// The position after the line end at `at`.
@@ -225,9 +229,13 @@ struct Cell<'a> {
 }
 
 impl<'a> Cell<'a> {
+    fn trimmed_data(&self) -> Data<'a> {
+        self.data(false)
+    }
+
     /// Parses the cell's value. Quotes do not make it a text, because some programs quote every cell.
     fn data(&self, keeps_spaces: bool) -> Data<'a> {
-        fn of(text: &str, keeps_spaces: bool) -> Data<'_> {
+        fn parse(text: &str, keeps_spaces: bool) -> Data<'_> {
             let text = if keeps_spaces { text } else { text.trim_ascii() };
             match collection(text) {
                 Some((data, length)) if length == text.len() => data,
@@ -237,8 +245,8 @@ impl<'a> Cell<'a> {
             }
         }
         match &self.text {
-            Cow::Borrowed(text) => of(text, keeps_spaces),
-            Cow::Owned(text) => of(text, keeps_spaces).into_owned(),
+            Cow::Borrowed(text) => parse(text, keeps_spaces),
+            Cow::Owned(text) => parse(text, keeps_spaces).into_owned(),
         }
     }
 }
@@ -273,7 +281,13 @@ impl CellReader {
         Self { separator, quoted: None }
     }
 
-    fn row<'a>(&mut self, text: &'a str, ends: bool) -> Result<Vec<Cell<'a>>, Stop> {
+    /// Splits a line that is known to be complete.
+    fn whole_row<'a>(&mut self, line: &'a str) -> Result<Vec<Cell<'a>>, Stop> {
+        self.row(line, true)
+    }
+
+    /// Splits the first row of `text`.
+    fn row<'a>(&mut self, text: &'a str, is_final_text: bool) -> Result<Vec<Cell<'a>>, Stop> {
         let mut cells = Vec::with_capacity(8);
         let mut at = 0;
         loop {
@@ -283,7 +297,7 @@ impl CellReader {
             cells.push(cell);
             match next {
                 Some(byte) if *byte == self.separator => {}
-                None if !ends => return Err(Stop::Incomplete),
+                None if !is_final_text => return Err(Stop::Incomplete),
                 _ => return Ok(cells),
             }
         }
@@ -292,18 +306,19 @@ impl CellReader {
     fn cell<'a>(&mut self, text: &'a str, at: usize) -> Result<Cell<'a>, Stop> {
         let bytes = text.as_bytes();
         let start = text.len() - text[at..].trim_start_matches(' ').len();
-        let mut inner_end = start;
+        // Separators inside a list or a map don't end the cell, so the search begins after it.
+        let mut search_start = start;
         match bytes.get(start) {
             Some(b'"') => return self.quoted_cell(text, at, start),
             Some(b'[' | b'{' | b'#') => {
                 let line_end =
                     memchr2(b'\n', b'\r', &bytes[start..]).map_or(text.len(), |length| start + length);
-                inner_end += collection(&text[start..line_end]).map_or(0, |(_, length)| length);
+                search_start += collection(&text[start..line_end]).map_or(0, |(_, length)| length);
             }
             _ => {}
         }
-        let length = memchr3(self.separator, b'\n', b'\r', &bytes[inner_end..]);
-        let end = length.map_or(text.len(), |length| inner_end + length);
+        let length = memchr3(self.separator, b'\n', b'\r', &bytes[search_start..]);
+        let end = length.map_or(text.len(), |length| search_start + length);
         Ok(Cell { text: Cow::Borrowed(&text[at..end]), at, end, is_quoted: false })
     }
 
@@ -320,6 +335,7 @@ impl CellReader {
             content.extend_from_slice(&buffer[..written]);
             end += read;
             if matches!(result, ReadFieldResult::Field { .. }) {
+                // The parser has also consumed the separator or the line end.
                 end -= 1;
                 break;
             }
@@ -339,7 +355,8 @@ impl CellReader {
             )
             .into());
         }
-        content.truncate(content.len() - (end - start - written.len()));
+        let spaces_after_quote = end - start - written.len();
+        content.truncate(content.len() - spaces_after_quote);
         let content = String::from_utf8(content).expect("only quotes are removed");
         Ok(Cell { text: Cow::Owned(content), at, end, is_quoted: true })
     }

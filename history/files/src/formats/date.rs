@@ -55,10 +55,9 @@ impl Date {
         };
         let name = name.trim().trim_start_matches('[').trim_end_matches(']');
         let is_abbreviation = 3 <= name.len() && name.bytes().all(|byte| byte.is_ascii_uppercase());
-        // Anything else, such as `PM`, could change the time.
-        if name.contains(' ')
-            || (offset.is_empty() && !(name.is_empty() || is_abbreviation || name.contains('/')))
-        {
+        // Reject a word that isn't the name of a zone, such as `PM`, because it could change the time.
+        let is_zone_or_empty = name.is_empty() || is_abbreviation || name.contains('/');
+        if name.contains(' ') || (offset.is_empty() && !is_zone_or_empty) {
             return None;
         }
         // Java leaves out the seconds if they are zero.

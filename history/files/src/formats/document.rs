@@ -24,19 +24,19 @@ impl DocumentReader {
     }
 
     /// Reads the first event of `text`, or a bracket around the events, and returns the number of bytes read.
-    /// `ends` says whether the file ends with `text`.
+    /// `is_final_text` says whether the file ends with `text`.
     pub(super) fn next(
         &mut self,
         records: &mut RecordReader,
         text: &str,
-        ends: bool,
+        is_final_text: bool,
         visit: &mut Visit<'_>,
     ) -> Result<usize, Stop> {
         let is_json = records.format == Format::Json;
-        let mut notation = Notation::new(text, is_json, ends);
+        let mut notation = Notation::new(text, is_json, is_final_text);
         let first = match notation.peek_after_tag() {
             // Only a comment or whitespace is left.
-            Err(Stop::Incomplete) if ends && !text.is_empty() && notation.at == text.len() => {
+            Err(Stop::Incomplete) if is_final_text && !text.is_empty() && notation.at == text.len() => {
                 return Ok(text.len());
             }
             first => first?,
@@ -64,7 +64,7 @@ impl DocumentReader {
             b'#' | b'/' if is_json => {
                 return match text[notation.at..].find('\n') {
                     Some(length) => Ok(notation.at + length),
-                    None if ends => Ok(text.len()),
+                    None if is_final_text => Ok(text.len()),
                     None => Err(Stop::Incomplete),
                 };
             }

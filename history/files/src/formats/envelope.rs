@@ -44,9 +44,9 @@ pub(super) fn shape(notation: &mut Notation<'_>, records: &mut RecordReader) -> 
 #[derive(Default)]
 struct Signs {
     /// Whether a field names a known operation.
-    is_named: bool,
+    names_operation: bool,
     /// Whether a field says that an operation starts, or when it does.
-    starts: bool,
+    has_start: bool,
     has_client: bool,
     has_content: bool,
 }
@@ -71,10 +71,11 @@ fn shape_of_map(
             }
             b'{' | b'[' | b'(' => shape(notation, records)?,
             _ => {
-                if let (data, Some(Role::Function | Role::Kind | Role::Outcome)) = (notation.value()?, role) {
+                let data = notation.value()?;
+                if matches!(role, Some(Role::Function | Role::Kind | Role::Outcome)) {
                     let word = data.word();
-                    signs.is_named |= records.words.function(&word).is_some();
-                    signs.starts |=
+                    signs.names_operation |= records.words.function(&word).is_some();
+                    signs.has_start |=
                         records.words.chosen(&word).or(Meaning::of(&word)) == Some(Meaning::Invoke);
                 }
                 Shape::Other
@@ -83,12 +84,12 @@ fn shape_of_map(
         if matches!(inner, Shape::Operations | Shape::Envelope) {
             return Ok(Shape::Envelope);
         }
-        signs.starts |= role == Some(Role::Start);
+        signs.has_start |= role == Some(Role::Start);
         signs.has_client |= role == Some(Role::Process);
         signs.has_content |= has_request;
     }
-    let Signs { is_named, starts, has_client, has_content } = *signs;
-    let is_record = (is_named && (starts || has_client)) || (starts && has_client && has_content);
+    let Signs { names_operation, has_start, has_client, has_content } = *signs;
+    let is_record = (names_operation && (has_start || has_client)) || (has_start && has_client && has_content);
     Ok(if is_record { Shape::Record } else { Shape::Other })
 }
 
@@ -97,8 +98,8 @@ fn shape_of_map(
 pub(super) struct Envelope {
     /// The maps and lists that are open, the outermost one first.
     levels: Vec<Level>,
-    /// The name of the first list of operations.
-    first: Option<String>,
+    /// The name of the previous list of operations.
+    previous_list: Option<String>,
 }
 
 #[derive(Clone, Debug)]
@@ -151,7 +152,9 @@ impl Envelope {
         if let (Some(level), Some(Role::Process | Role::Key)) =
             (self.levels.last_mut(), records.names.peek(&name))
         {
-            level.shared.push((Field { rank: u8::MAX, ..records.names.observe(&name) }, data.into_owned()));
+            // The last rank lets an operation's own field win.
+            let field = Field { rank: u8::MAX, ..records.names.observe(&name) };
+            level.shared.push((field, data.into_owned()));
         }
         Ok(false)
     }
@@ -166,11 +169,12 @@ impl Envelope {
             records.names.note_use(list, list.role);
             return Ok(true);
         }
-        match self.first.replace(name.to_owned()) {
-            Some(first) if first != name || self.shared().next().is_none() => {
+        // Lists with the same name belong together if each has a process or a key of its own.
+        match self.previous_list.replace(name.to_owned()) {
+            Some(previous) if previous != name || self.shared().next().is_none() => {
                 let help = format!(
                     "choose one, such as --column operations={}, or treat them all as one history with --column operations={}",
-                    shell_quoted(&first),
+                    shell_quoted(&previous),
                     shell_quoted("*")
                 );
                 Err(Mistake::new(at, format!("{name:?} is a second list of operations"), help))

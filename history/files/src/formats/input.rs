@@ -90,24 +90,27 @@ impl<R: Read> Input<R> {
     pub(super) fn fill(&mut self) -> Result<(), ReadError> {
         let is_first = self.buffer.is_empty();
         let chunk = if is_first { FIRST_CHUNK } else { CHUNK };
-        let kept = self.buffer.floor_char_boundary(self.start.saturating_sub(MARGIN));
-        let dropped = &self.buffer.as_bytes()[..kept];
+        let keep_from = self.buffer.floor_char_boundary(self.start.saturating_sub(MARGIN));
+        let dropped = &self.buffer.as_bytes()[..keep_from];
         self.lines += memchr_iter(b'\n', dropped).count() as u64;
         self.column = match memrchr(b'\n', dropped) {
-            Some(newline) => (kept - newline - 1) as u64,
-            None => self.column + kept as u64,
+            Some(newline) => (keep_from - newline - 1) as u64,
+            None => self.column + keep_from as u64,
         };
-        self.buffer.drain(..kept);
-        self.start -= kept;
+        self.buffer.drain(..keep_from);
+        self.start -= keep_from;
         // An event that is longer than a chunk is parsed again after each read. Doubling the size keeps the
         // total work linear.
         let pending = self.rest().len();
-        let wanted = chunk.max(pending).min((EVENT_MAX + 1).saturating_sub(pending));
+        let until_too_long = (EVENT_MAX + 1).saturating_sub(pending);
+        let wanted = chunk.max(pending).min(until_too_long);
         self.raw.clear();
         self.raw.reserve(wanted);
-        self.is_complete = self.reader.by_ref().take(wanted as u64).read_to_end(&mut self.raw)? < wanted;
+        let received = self.reader.by_ref().take(wanted as u64).read_to_end(&mut self.raw)?;
+        self.is_complete = received < wanted;
         self.decoder.decode(&self.raw, false, &mut self.buffer, self.lines)?;
         if self.is_complete {
+            // Finishing the decoder fails if it still holds part of a character.
             self.ends_within_character = self.decoder.decode(&[], true, &mut String::new(), 0).is_err();
         }
         if is_first {
@@ -144,12 +147,13 @@ impl<R: Read> Input<R> {
         let shown_from = line_start.unwrap_or(0).max(at.saturating_sub(MARGIN));
         let rest = &buffer[at..];
         let line_end = memchr(b'\n', rest).unwrap_or(rest.len());
-        let marked = rest[..line_end.min(MARGIN)].trim_ascii_end();
-        let marked = &marked[..part_length(marked)];
-        let after = &rest[marked.len()..line_end.min(marked.len() + MARGIN).max(marked.len())];
+        let rest_of_line = rest[..line_end.min(MARGIN)].trim_ascii_end();
+        let wrong_part = &rest_of_line[..part_length(rest_of_line)];
+        let shown_until = line_end.min(wrong_part.len() + MARGIN).max(wrong_part.len());
+        let after = &rest[wrong_part.len()..shown_until];
         let mut excerpt = String::from_utf8_lossy(&buffer[shown_from..at]).into_owned();
         let start = excerpt.len();
-        excerpt.push_str(&String::from_utf8_lossy(marked));
+        excerpt.push_str(&String::from_utf8_lossy(wrong_part));
         let marked = start..excerpt.len();
         excerpt.push_str(String::from_utf8_lossy(after).trim_end());
         FormatError { line, column: column + 1, message, help, excerpt, marked }

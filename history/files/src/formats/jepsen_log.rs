@@ -31,21 +31,21 @@ impl LogReader {
         Self { has_prefixes: false, expects_event: false, has_failed_cas_compared }
     }
 
-    /// Reads the first line of `text`, and returns its length. `ends` says whether the file ends with `text`.
+    /// Reads the first line of `text`, and returns its length. `is_final_text` says whether the file ends with `text`.
     pub(super) fn next(
         &mut self,
         words: &Words,
         text: &str,
-        ends: bool,
+        is_final_text: bool,
         visit: &mut Visit<'_>,
     ) -> Result<usize, Stop> {
         let (line, length) = match memchr(b'\n', text.as_bytes()) {
             Some(length) => (&text[..length], length + 1),
-            None if ends && !text.is_empty() => (text, text.len()),
+            None if is_final_text && !text.is_empty() => (text, text.len()),
             None => return Err(Stop::Incomplete),
         };
         let line = line.strip_suffix('\r').unwrap_or(line);
-        let (mut columns, has_prefix) = message(line);
+        let Message { mut columns, has_prefix } = message(line);
         self.has_prefixes |= has_prefix;
         let [(process, at), (kind, _), (function, _)] = columns.peek();
         let is_function = words.function(function.trim_start_matches(':')).is_some();
@@ -74,8 +74,9 @@ impl LogReader {
             integer(process).is_some() && is_kind(kind) && (is_function || function.starts_with(':'));
         let lacks_process =
             has_prefix && process.strip_prefix(':').is_some_and(is_kind) && kind.starts_with(':');
-        let is_remark = process.is_empty() || process.starts_with(['#', ';']);
-        if lacks_colon || lacks_process || (self.expects_event && !self.has_prefixes && !is_remark) {
+        let is_empty_or_comment = process.is_empty() || process.starts_with(['#', ';']);
+        let must_be_event = self.expects_event && !self.has_prefixes && !is_empty_or_comment;
+        if lacks_colon || lacks_process || must_be_event {
             // The line may have been cut off before its process.
             let may_be_truncated = !has_keyword(line) && (kind.is_empty() || integer(process).is_none());
             return Err(not_an_operation(at).maybe_truncated_if(may_be_truncated).into());
@@ -86,18 +87,25 @@ impl LogReader {
 
 /// Whether an operation starts in this line.
 pub(super) fn is_call(line: &str) -> bool {
-    let [(process, _), (kind, _), _] = message(line).0.peek();
+    let [(process, _), (kind, _), _] = message(line).columns.peek();
     kind.eq_ignore_ascii_case(":invoke") && !process.starts_with([':', '{', '[', '('])
 }
 
 /// Whether a line is a message that a part of Jepsen has logged.
 pub(super) fn is_message_of_jepsen(line: &str) -> bool {
     let has = |start: &str| line.split_whitespace().any(|word| word.starts_with(start));
-    message(line).1 && has("jepsen.") && ["INFO", "WARN", "ERROR"].into_iter().any(has)
+    message(line).has_prefix && has("jepsen.") && ["INFO", "WARN", "ERROR"].into_iter().any(has)
 }
 
-/// Finds the message in a line. Returns its columns, and whether a log level or a source precedes it.
-fn message(line: &str) -> (Columns<'_>, bool) {
+/// The part of a line that was logged.
+struct Message<'a> {
+    columns: Columns<'a>,
+    /// Whether a log level or a source precedes it.
+    has_prefix: bool,
+}
+
+/// Finds the message in a line. It starts after ` - `, or after `[thread] source:`, or else with the line.
+fn message(line: &str) -> Message<'_> {
     let bytes = line.as_bytes();
     let mut dashes = memchr_iter(b'-', bytes);
     let separator = dashes.find(|at| 0 < *at && bytes[at - 1] == b' ' && bytes.get(at + 1) == Some(&b' '));
@@ -106,11 +114,12 @@ fn message(line: &str) -> (Columns<'_>, bool) {
     let start = message_start(&line[..separator.unwrap_or(line.len())]).or(separator.map(|at| at + 2));
     let byte_order_mark = line.len() - line.trim_start_matches('\u{feff}').len();
     let mut columns = Columns { line, at: start.unwrap_or(byte_order_mark) };
-    if start.is_some() && columns.peek()[0].0.starts_with("jepsen.") {
+    let has_prefix = start.is_some();
+    if has_prefix && columns.peek_word().starts_with("jepsen.") {
         // Newer versions write the source after the dash: `jepsen worker 3 - jepsen.util 3 :ok :read 7`.
         columns.next();
     }
-    (columns, start.is_some())
+    Message { columns, has_prefix }
 }
 
 /// Reads the columns of an event. Returns whether it may end with the text of an error.
@@ -125,12 +134,14 @@ fn read_event(
     let process = Process::parse(Cow::Borrowed(process));
     let (kind, kind_at) = columns.next();
     let kind = kind.strip_prefix(':').unwrap_or(kind);
-    let kind = words.chosen_kind(kind).map_or_else(|| EventKind::parse(kind, kind_at), Ok);
-    let mut kind = kind.map_err(|mistake| columns.in_last_word(mistake))?;
+    let mut kind = match words.chosen_kind(kind) {
+        Some(chosen) => chosen,
+        None => EventKind::parse(kind, kind_at).map_err(|mistake| columns.in_last_word(mistake))?,
+    };
     let (function, function_at) = columns.next();
     let name = function.strip_prefix(':').unwrap_or(function);
     let function = words.function(name).ok_or_else(|| unknown_function(name, function_at));
-    let mut notation = Notation::new(line, false, true);
+    let mut notation = Notation::complete_edn(line);
     notation.at = columns.at;
     let has_value = notation.peek().is_ok();
     let value_at = notation.at;
@@ -138,6 +149,7 @@ fn read_event(
     if has_value {
         value = Some(notation.value().map_err(|stop| on_one_line(stop, line)));
     }
+    // An unknown name is accepted if the value is a transaction.
     let function = match (function, &value) {
         (Err(_), Some(Ok(value))) if value.is_transaction() => Function::Transaction,
         (function, _) => function.map_err(|mistake| columns.in_last_word(mistake))?,
@@ -201,6 +213,11 @@ impl<'a> Columns<'a> {
         let at = self.at + start;
         self.at = at + length;
         (&self.line[at..self.at], at as u32)
+    }
+
+    fn peek_word(self) -> &'a str {
+        let [(word, _), ..] = self.peek();
+        word
     }
 
     /// Returns the next three words without consuming them.

@@ -10,6 +10,20 @@ use super::role::Role;
 use super::{Events, Format, ReadError, ReadOptions, Reader, Source};
 use std::io::Read;
 
+/// A program that recorded some of the files.
+struct Recorder {
+    fingerprint: Fingerprint,
+    /// The indices of its files.
+    files: Vec<usize>,
+}
+
+/// What the files of one recorder have in common.
+#[derive(PartialEq)]
+struct Fingerprint {
+    format: Format,
+    fields: Vec<String>,
+}
+
 impl<R: Read> Events<R> {
     /// Opens at least one file, given as pairs of a name and a reader. An error comes with the name of its
     /// file.
@@ -18,15 +32,14 @@ impl<R: Read> Events<R> {
         options: &ReadOptions,
     ) -> Result<Self, (String, ReadError)> {
         let mut sources = Vec::new();
-        // Each recorder, with the indices of its files.
-        let mut recorders: Vec<(_, Vec<usize>)> = Vec::new();
+        let mut recorders: Vec<Recorder> = Vec::new();
         for (index, (name, reader)) in files.into_iter().enumerate() {
             let source = Source::new(reader, options).map_err(|error| (name.clone(), error))?;
             let (prepared, _) = source.reader.clone().prepared(&[source.start()], Sample::default());
-            let recorder = prepared.recorder();
-            match recorders.iter_mut().find(|(known, _)| *known == recorder) {
-                Some((_, members)) => members.push(index),
-                None => recorders.push((recorder, vec![index])),
+            let fingerprint = prepared.fingerprint();
+            match recorders.iter_mut().find(|recorder| recorder.fingerprint == fingerprint) {
+                Some(recorder) => recorder.files.push(index),
+                None => recorders.push(Recorder { fingerprint, files: vec![index] }),
             }
             sources.push(Source { name, ..source });
         }
@@ -38,19 +51,19 @@ impl<R: Read> Events<R> {
         for _ in 0..2 {
             sample = Sample::default();
             readers.clear();
-            for (_, members) in &recorders {
-                let mut reader = sources[members[0]].reader.clone();
+            for recorder in &recorders {
+                let mut reader = sources[recorder.files[0]].reader.clone();
                 reader.records.clock = clock;
                 reader.records.times = times;
-                let starts = Vec::from_iter(members.iter().map(|index| sources[*index].start()));
+                let starts = Vec::from_iter(recorder.files.iter().map(|index| sources[*index].start()));
                 (reader, sample) = reader.prepared(&starts, sample);
                 clock = reader.records.clock.clone();
                 times = reader.records.times;
                 readers.push(reader);
             }
         }
-        for ((_, members), prepared) in recorders.iter().zip(&readers) {
-            for index in members {
+        for (recorder, prepared) in recorders.iter().zip(&readers) {
+            for index in &recorder.files {
                 let reader = &mut sources[*index].reader;
                 reader.records = prepared.records.clone();
                 reader.has_usual_names &= prepared.has_usual_names;
@@ -71,7 +84,7 @@ impl<R: Read> Events<R> {
 impl Reader {
     /// Identifies the program that recorded a file, by the format and the names of its fields. For maps, only
     /// the fields that every record has count.
-    fn recorder(&self) -> (Format, Vec<String>) {
+    fn fingerprint(&self) -> Fingerprint {
         let format = self.records.format;
         let names = &self.records.names;
         let is_in_each_record =
@@ -82,6 +95,6 @@ impl Reader {
             _ => in_each_record.map(|(_, name)| name.to_owned()).collect(),
         };
         fields.sort_unstable();
-        (format, fields)
+        Fingerprint { format, fields }
     }
 }

@@ -70,10 +70,14 @@ impl Reader {
         let mut reader = self.clone();
         reader.records.is_reading_truncated_line = true;
         let line = &line[..line.floor_char_boundary(SEARCHED_MAX)];
-        let found = line.rmatch_indices(separators).find_map(|(end, _)| {
-            _ = reader.read_any(&[&line[..end], closing].concat(), true, &mut |_| Ok(()));
-            reader.records.lost
-        });
-        found.unwrap_or_default()
+        // Cut the line at ever earlier separators, until it can be read as a record.
+        for (end, _) in line.rmatch_indices(separators) {
+            let closed_line = [&line[..end], closing].concat();
+            _ = reader.read_any(&closed_line, true, &mut |_| Ok(()));
+            if let Some(lost) = reader.records.lost {
+                return lost;
+            }
+        }
+        LostOperation::default()
     }
 }

@@ -54,7 +54,7 @@ pub use model_commands::Recorded;
 pub(crate) use model_commands::{key_of, require_key};
 pub(crate) use names::KnownField;
 pub use operations_from_events::{History, Interpreter, read_history};
-pub(crate) use operations_from_events::{Static, read_history_in_batches};
+pub(crate) use operations_from_events::{Static, read_history_in_batches, read_whole_history};
 pub use options::ReadOptions;
 pub(crate) use origins::Origins;
 pub use parsed_value::Data;
@@ -245,10 +245,10 @@ impl<R: Read> Events<R> {
         conventions.origins = None;
         self.sources.iter().find_map(|source| {
             let mut found = None;
-            let (text, ends) = source.input.chunk();
-            source.reader.clone().read_chunk(text, ends, &mut conventions, &mut |event| {
+            let (text, is_final_text) = source.input.chunk();
+            source.reader.clone().read_chunk(text, is_final_text, &mut conventions, &mut |event| {
                 found = find(event);
-                // Only a mistake stops the reader.
+                // Only a mistake stops the reader, so return an empty one, which is never shown.
                 if found.is_some() { Err(Mistake::new(0, "", "")) } else { Ok(()) }
             });
             found
@@ -280,14 +280,14 @@ impl<R: Read> Source<R> {
     /// Recognises the format. The reader is not yet [prepared](Reader::prepared).
     fn new(reader: R, options: &ReadOptions) -> Result<Self, ReadError> {
         let mut input = Input::new(reader)?;
-        let (reader, title) = Reader::new(input.text(), options)?;
-        input.skip(title);
+        let (reader, title_length) = Reader::new(input.text(), options)?;
+        input.skip(title_length);
         Ok(Self { name: String::new(), input, reader, is_at_start: true })
     }
 
     fn start(&self) -> Start<'_> {
-        let (text, ends) = self.input.chunk();
-        Start { syntax: &self.reader.syntax, text, ends }
+        let (text, is_final_text) = self.input.chunk();
+        Start { syntax: &self.reader.syntax, text, is_final_text }
     }
 
     /// Passes all events to `visit`. If the file ends in the middle of the last one, returns the error for
@@ -299,7 +299,7 @@ impl<R: Read> Source<R> {
     ) -> Result<Option<Box<FormatError>>, ReadError> {
         loop {
             let stop = self.read_chunk(conventions, visit);
-            let is_last = self.input.is_complete;
+            let is_last_chunk = self.input.is_complete;
             let rest = self.input.rest().trim_ascii_start();
             let is_in_last_field = |at| self.input.is_in_last_field(at, self.reader.separator());
             // A mistake can be due to truncation only if it is in the last field.
@@ -315,13 +315,13 @@ impl<R: Read> Source<R> {
             let start = (self.input.rest().len() - rest.len()) as u32;
             let mistake = match stop {
                 Stop::Mistake(mistake) => *mistake,
-                Stop::Incomplete if is_last && rest.is_empty() => return Ok(None),
+                Stop::Incomplete if is_last_chunk && rest.is_empty() => return Ok(None),
                 Stop::Incomplete if self.input.is_too_long() => {
                     let help = "close its bracket or quote; for a large value, record only its hash";
                     let mistake = Mistake::new(start, "this event is longer than the limit of 32 MiB", help);
                     return Err(ReadError::Format(Box::new(self.input.error(mistake))));
                 }
-                Stop::Incomplete if !is_last => {
+                Stop::Incomplete if !is_last_chunk => {
                     self.input.fill()?;
                     continue;
                 }
@@ -330,7 +330,9 @@ impl<R: Read> Source<R> {
                 }
             };
             let error = Box::new(self.input.error(mistake));
-            if is_last && reaches_end && !self.is_at_start && memchr(b'\n', rest).is_none() {
+            let is_on_last_line = is_last_chunk && memchr(b'\n', rest).is_none();
+            // Forgive a last event that is cut off, unless it is all that the file has.
+            if is_on_last_line && reaches_end && !self.is_at_start {
                 conventions.observed.lost.push(self.reader.lost_operation(self.input.text()));
                 return Ok(Some(error));
             }
@@ -340,9 +342,10 @@ impl<R: Read> Source<R> {
 
     /// Passes the events that are in memory to `visit`, and stops at the first that is incomplete or wrong.
     fn read_chunk(&mut self, conventions: &mut Conventions, visit: &mut Visit<'_>) -> Stop {
-        let (text, ends) = self.input.chunk();
+        let (text, is_final_text) = self.input.chunk();
+        // Read as if the file continued, which leaves a last line without a line break to `read_last_line`.
         let (mut length, mut stop) = self.reader.read_chunk(text, false, conventions, visit);
-        if ends && matches!(stop, Stop::Incomplete) {
+        if is_final_text && matches!(stop, Stop::Incomplete) {
             let (rest, last_stop) = self.reader.read_last_line(&text[length..], conventions, visit);
             length += rest;
             stop = last_stop;

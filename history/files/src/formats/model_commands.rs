@@ -175,9 +175,8 @@ impl Recorded for Set {
             | (SetCommand::Contains(_), Function::Contains, None | Some(Data::Nil)) => {
                 Err(missing_answer(event))
             }
-            (SetCommand::Read, Function::Read, Some(Data::Nil)) => {
-                Ok((!event.is_nil_unknown).then(|| SetAnswer::Values([].into())))
-            }
+            (SetCommand::Read, Function::Read, Some(Data::Nil)) if event.is_nil_unknown => Ok(None),
+            (SetCommand::Read, Function::Read, Some(Data::Nil)) => Ok(Some(SetAnswer::Values([].into()))),
             (SetCommand::Read, Function::Read, Some(_)) => {
                 let help = "write all members in a list, or check a counter with `--model counter`";
                 Err(Mistake::new(event.places.value, "this is not a set", help))
@@ -336,7 +335,7 @@ impl Recorded for Lists {
         let answers = match (event.function, &reads[..]) {
             (Function::Transaction, _) => transaction_answers(&reads, event)?,
             (Function::Read, [Some(_)]) => {
-                Some(vec![known(event.value.as_ref().ok_or_else(|| missing_answer(event))?, event)])
+                Some(vec![unless_unknown(event.value.as_ref().ok_or_else(|| missing_answer(event))?, event)])
             }
             (Function::Append, [None]) => None,
             _ => return Err(other_command(event)),
@@ -349,7 +348,8 @@ impl Recorded for Lists {
                 Err(Mistake::new(event.places.value, "this read did not return a list", "write it as [1 2]"))
             }
         };
-        answers.map(|answers| answers.into_iter().map(elements).collect()).transpose()
+        let Some(answers) = answers else { return Ok(None) };
+        Ok(Some(answers.into_iter().map(elements).collect::<Result<_, Mistake>>()?))
     }
 }
 
@@ -375,6 +375,7 @@ impl Recorded for Counter {
         }
     }
 
+    /// A counter's answer is itself an option, which is `None` for an addition.
     fn answer(command: &CounterCommand, event: &Event<'_>) -> Result<Option<Option<i64>>, Mistake> {
         match (command, event.function, &event.value) {
             (CounterCommand::Add(added), Function::Add, Some(answer))
@@ -385,10 +386,9 @@ impl Recorded for Counter {
             }
             (CounterCommand::Add(_), Function::Add, _) => Ok(Some(None)),
             (CounterCommand::Read, Function::Read, None) => Err(missing_answer(event)),
+            (CounterCommand::Read, Function::Read, Some(Data::Nil)) if event.is_nil_unknown => Ok(None),
             // A counter that does not exist has counted nothing.
-            (CounterCommand::Read, Function::Read, Some(Data::Nil)) => {
-                Ok((!event.is_nil_unknown).then_some(Some(0)))
-            }
+            (CounterCommand::Read, Function::Read, Some(Data::Nil)) => Ok(Some(Some(0))),
             (CounterCommand::Read, Function::Read, Some(_)) => Ok(Some(Some(number(event)?))),
             _ => Err(other_command(event)),
         }
@@ -420,6 +420,7 @@ fn transaction_answers<'a>(
         return if reads.iter().any(Option::is_some) { Err(missing_answer(event)) } else { Ok(None) };
     }
     let accesses = accesses(event)?;
+    // An access with only two items is a read without its value.
     if matches!(&event.value, Some(Data::List(accesses)) if accesses.iter().any(Data::is_pair)) {
         return Err(missing_answer(event));
     }
@@ -436,12 +437,12 @@ fn transaction_answers<'a>(
         ));
     }
     let answers = accesses.into_iter().filter(|(function, ..)| *function == Function::Read);
-    Ok(Some(answers.map(|(.., answer)| known(answer, event)).collect()))
+    Ok(Some(answers.map(|(.., answer)| unless_unknown(answer, event)).collect()))
 }
 
 /// Returns the answer, unless it is a nil that means "unknown".
-fn known<'a>(answer: &'a Data<'a>, event: &Event<'_>) -> Option<&'a Data<'a>> {
-    (!event.is_nil_unknown || *answer != Data::Nil).then_some(answer)
+fn unless_unknown<'a>(answer: &'a Data<'a>, event: &Event<'_>) -> Option<&'a Data<'a>> {
+    if event.is_nil_unknown && *answer == Data::Nil { None } else { Some(answer) }
 }
 
 impl<M: Recorded> Recorded for Keyed<M> {

@@ -29,9 +29,15 @@ pub(super) struct Field {
     pub(super) role: Option<Role>,
     /// If several fields have the same role, the one with the lowest rank wins.
     pub(super) rank: u8,
-    /// The field's index in [`Names::known`], or `u8::MAX` if it isn't remembered.
+    /// The field's index in [`Names::known`], or [`NOT_REMEMBERED`].
     pub(super) number: u8,
 }
+
+/// The [number](Field::number) of a field for which there was no room.
+const NOT_REMEMBERED: u8 = u8::MAX;
+
+/// The [rank](Field::rank) of a field that the user has named.
+const CHOSEN_RANK: u8 = 0;
 
 /// What we know about a field: its roles in the records so far, and a sample of its unused values.
 #[derive(Clone, Debug, Default)]
@@ -62,6 +68,14 @@ impl KnownField {
         &self.name[self.own_start..]
     }
 
+    fn was_used_as(&self, role: Role) -> bool {
+        self.uses & (1 << role as u32) != 0
+    }
+
+    fn is_inside_map(&self) -> bool {
+        0 < self.own_start
+    }
+
     fn remember(&mut self, data: &Data<'_>) {
         if self.values.len() < VALUES_MAX && self.values.iter().all(|value| value != data) {
             self.values.push(data.clone().into_owned());
@@ -88,24 +102,28 @@ impl KnownField {
         let words =
             values().filter(|value| self.values.len() < VALUES_MAX || !matches!(value, Data::Integer(_)));
         let meanings: Vec<_> = words.map(|value| Meaning::of_status(&value.word())).collect();
-        if values().all(|value| value.to_flag().is_some()) {
+        let has_only_flags = values().all(|value| value.to_flag().is_some());
+        if has_only_flags {
             let is_constant_number = matches!(self.values[..], [Data::Integer(_)]);
             if self.is_remark || meanings.is_empty() || is_constant_number {
-                &[]
-            } else {
-                &[Role::Outcome, Role::Failed]
+                return &[];
             }
-        } else if self.is_remark && values().all(|value| matches!(value, Data::Integer(_))) {
-            &[]
-        } else if meanings.contains(&Some(Meaning::Ok)) {
-            if meanings.len() == 1 { &[] } else { &[Role::Outcome] }
-        } else if meanings.iter().any(Option::is_some) || suggests_error(self.own_name()) {
-            &[Role::Error]
-        } else if 1 < meanings.len() && suggests_outcome(self.own_name()) {
-            &[Role::Outcome]
-        } else {
-            &[]
+            return &[Role::Outcome, Role::Failed];
         }
+        let has_only_integers = values().all(|value| matches!(value, Data::Integer(_)));
+        if self.is_remark && has_only_integers {
+            return &[];
+        }
+        let has_several_words = 1 < meanings.len();
+        if meanings.contains(&Some(Meaning::Ok)) {
+            // A field that only ever says `ok` hides no failure.
+            return if has_several_words { &[Role::Outcome] } else { &[] };
+        }
+        let has_known_status = meanings.iter().any(Option::is_some);
+        if has_known_status || suggests_error(self.own_name()) {
+            return &[Role::Error];
+        }
+        if has_several_words && suggests_outcome(self.own_name()) { &[Role::Outcome] } else { &[] }
     }
 }
 
@@ -167,7 +185,7 @@ impl Names {
     pub(super) fn observe_unpacked(&mut self, map: Field, name: &str) -> Field {
         let path = format!("{}.{name}", self.name(map));
         let role = |names: &Self, path: &str| {
-            names.chosen_role(path).map(|role| (role, 0)).or_else(|| names.role(name))
+            names.chosen_role(path).map(|role| (role, CHOSEN_RANK)).or_else(|| names.role(name))
         };
         let field = self.field(&path, path.len() - name.len(), KNOWN_MAX, role);
         self.mark_seen(field)
@@ -200,6 +218,7 @@ impl Names {
         Some(self.observe_unpacked(map, name))
     }
 
+    /// The path of a field inside a map. `None` if the map's name is empty or too long.
     fn path(&self, map: Field, name: &str) -> Option<String> {
         let map = self.name(map);
         (1..=PATH_MAX).contains(&map.len()).then(|| format!("{map}.{name}"))
@@ -210,19 +229,21 @@ impl Names {
         self.field(name, 0, KNOWN_MAX / 2, Self::role).role
     }
 
+    /// Returns the field with this name. A new one gets its role from `find_role`, and is remembered if there is room:
+    /// fewer than `known_max` names are known, or the user chose it.
     fn field(
         &mut self,
         name: &str,
         own_start: usize,
         known_max: usize,
-        role: impl FnOnce(&Self, &str) -> Option<(Role, u8)>,
+        find_role: impl FnOnce(&Self, &str) -> Option<(Role, u8)>,
     ) -> Field {
         if let Some((field, _)) = self.known.iter().find(|(_, known)| known.name == name) {
             return *field;
         }
-        let (role, rank) = role(self, name).unzip();
+        let (role, rank) = find_role(self, name).unzip();
         let known_max = if self.chosen_role(name).is_some() { u8::MAX.into() } else { known_max };
-        let mut field = Field { role, rank: rank.unwrap_or(0), number: u8::MAX };
+        let mut field = Field { role, rank: rank.unwrap_or(0), number: NOT_REMEMBERED };
         if self.known.len() < known_max {
             field.number = self.known.len() as u8;
             let is_remark = REMARKS.contains(&&*normalized(&name[own_start..]));
@@ -247,7 +268,9 @@ impl Names {
     }
 
     pub(super) fn note_use(&mut self, field: Field, role: Option<Role>) {
-        if let Some((known, role)) = self.known_mut(field).zip(role) {
+        if let Some(role) = role
+            && let Some(known) = self.known_mut(field)
+        {
             known.uses |= 1 << role as u32;
         }
     }
@@ -283,7 +306,7 @@ impl Names {
 
     /// The role of a name, and its [rank](Field::rank).
     pub(super) fn role(&self, name: &str) -> Option<(Role, u8)> {
-        let chosen = self.chosen_role(name).map(|role| (role, 0));
+        let chosen = self.chosen_role(name).map(|role| (role, CHOSEN_RANK));
         chosen.or_else(|| {
             Role::of_usual_name(name, |role| !self.is_chosen(role) || self.holds_chosen(name, role))
         })
@@ -314,7 +337,8 @@ impl Names {
 
     /// Whether the user has named this field together with the maps around it.
     pub(super) fn is_chosen_by_path(&self, field: Field) -> bool {
-        self.known(field).is_some_and(|known| 0 < known.own_start && self.chosen_role(&known.name).is_some())
+        self.known(field)
+            .is_some_and(|known| known.is_inside_map() && self.chosen_role(&known.name).is_some())
     }
 
     pub(super) fn is_chosen(&self, role: Role) -> bool {
@@ -377,7 +401,7 @@ impl Names {
     /// Each role in which a field was used, with its name.
     pub(crate) fn roles(&self) -> impl Iterator<Item = (Role, &str)> {
         Role::all().flat_map(|role| {
-            let fields = self.seen_fields().filter(move |known| known.uses & 1 << role as u32 != 0);
+            let fields = self.seen_fields().filter(move |known| known.was_used_as(role));
             fields.map(move |known| (role, known.name.trim()))
         })
     }
@@ -388,7 +412,7 @@ impl Names {
         let had_values = |known: &KnownField| {
             known.role.is_none_or(|role| role == Role::Ignored)
                 || !known.values.is_empty()
-                || 0 < known.own_start
+                || known.is_inside_map()
         };
         let is_map = |map: &KnownField| {
             self.seen_fields()

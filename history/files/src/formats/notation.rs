@@ -40,7 +40,7 @@ pub(super) struct Notation<'a> {
     pub(super) at: usize,
     is_json: bool,
     /// Whether the file or line ends with the text.
-    ends: bool,
+    is_final_text: bool,
     depth: u32,
 }
 
@@ -60,8 +60,18 @@ const fn byte_set(mut bytes: &[u8]) -> [bool; 256] {
 }
 
 impl<'a> Notation<'a> {
-    pub(super) fn new(text: &'a str, is_json: bool, ends: bool) -> Self {
-        Self { text, at: 0, is_json, ends, depth: 0 }
+    pub(super) fn new(text: &'a str, is_json: bool, is_final_text: bool) -> Self {
+        Self { text, at: 0, is_json, is_final_text, depth: 0 }
+    }
+
+    /// Reads EDN from a text that doesn't continue.
+    pub(super) fn complete_edn(text: &'a str) -> Self {
+        Self { text, at: 0, is_json: false, is_final_text: true, depth: 0 }
+    }
+
+    /// Reads JSON from a text that doesn't continue.
+    pub(super) fn complete_json(text: &'a str) -> Self {
+        Self { text, at: 0, is_json: true, is_final_text: true, depth: 0 }
     }
 
     /// Skips whitespace and comments, and returns the next byte without consuming it.
@@ -85,27 +95,33 @@ impl<'a> Notation<'a> {
                 Some(b' ' | b'\t' | b'\n' | b'\r' | b'\x0c' | b',') => self.at += 1,
                 Some(b';') if !self.is_json => match memchr(b'\n', &bytes[self.at..]) {
                     Some(length) => self.at += length,
-                    None if self.ends => self.at = bytes.len(),
+                    None if self.is_final_text => self.at = bytes.len(),
                     None => return Err(Stop::Incomplete),
                 },
                 // In EDN, `#_` discards the next value, and `^` introduces metadata. We skip both.
-                Some(byte @ (b'#' | b'^'))
-                    if !self.is_json && (*byte == b'^' || bytes.get(self.at + 1) == Some(&b'_')) =>
-                {
-                    self.at += if *byte == b'^' { 1 } else { 2 };
-                    self.deeper()?;
-                    self.value()?;
-                    self.depth -= 1;
+                Some(b'#') if !self.is_json && bytes.get(self.at + 1) == Some(&b'_') => {
+                    self.discard_value_after("#_")?
                 }
+                Some(b'^') if !self.is_json => self.discard_value_after("^")?,
                 Some(byte) => return Ok(*byte),
             }
         }
+    }
+
+    /// Skips `marker`, which comes next, and the value after it. That counts as nesting, because it can recurse.
+    fn discard_value_after(&mut self, marker: &str) -> Result<(), Stop> {
+        self.at += marker.len();
+        self.increase_depth()?;
+        self.value()?;
+        self.depth -= 1;
+        Ok(())
     }
 
     /// Skips the tag of a value, such as `#jepsen.history.Op`. Returns the first byte of the value.
     #[inline(always)]
     pub(super) fn peek_after_tag(&mut self) -> Result<u8, Stop> {
         let mut byte = self.peek()?;
+        // `#{`, `#"`, `##` and `#'` begin values rather than tags.
         while byte == b'#'
             && !self.is_json
             && !matches!(self.text.as_bytes().get(self.at + 1), Some(b'{' | b'"' | b'#' | b'\''))
@@ -132,8 +148,8 @@ impl<'a> Notation<'a> {
     fn number(&mut self) -> Option<i64> {
         let rest = &self.text.as_bytes()[self.at..];
         let (number, length) = leading_number(rest)?;
-        let ends = rest.get(length).map_or(self.ends, |byte| ENDS_WORD[usize::from(*byte)]);
-        if !ends {
+        let is_whole_word = rest.get(length).map_or(self.is_final_text, |byte| ENDS_WORD[usize::from(*byte)]);
+        if !is_whole_word {
             return None;
         }
         self.at += length;
@@ -214,7 +230,7 @@ impl<'a> Notation<'a> {
         let skipped = if rest.first() == Some(&b'\\') { rest.len().min(2) } else { 0 };
         match rest[skipped..].iter().position(|byte| ENDS_WORD[usize::from(*byte)]) {
             Some(length) => self.at += skipped + length,
-            None if self.ends => self.at = self.text.len(),
+            None if self.is_final_text => self.at = self.text.len(),
             None => return Err(Stop::Incomplete),
         }
         if self.at == start {
@@ -226,14 +242,17 @@ impl<'a> Notation<'a> {
 
     /// The name of a field, which is followed by its value.
     pub(super) fn name(&mut self) -> Result<Cow<'a, str>, Stop> {
-        let help = match self.peek()? {
-            b'{' => Some("close the map before it with }"),
-            b'[' | b'(' | b'#' if !self.is_json => return self.value().map(|_| Cow::Borrowed("")),
-            byte if self.is_json && byte != b'"' => Some("put names in double quotes"),
-            _ => None,
+        let not_a_name = |at: usize, help: &str| {
+            Stop::from(Mistake::new(at as u32, "this is not the name of a field", help))
         };
-        if let Some(help) = help {
-            return Err(Mistake::new(self.at as u32, "this is not the name of a field", help).into());
+        match self.peek()? {
+            b'{' => return Err(not_a_name(self.at, "close the map before it with }")),
+            // EDN allows any value as a key. Such a field gets an empty name.
+            b'[' | b'(' | b'#' if !self.is_json => return self.value().map(|_| Cow::Borrowed("")),
+            byte if self.is_json && byte != b'"' => {
+                return Err(not_a_name(self.at, "put names in double quotes"));
+            }
+            _ => {}
         }
         let name = self.symbol()?;
         if self.is_json {
@@ -259,13 +278,13 @@ impl<'a> Notation<'a> {
     /// Begins a list or map, whose first byte is the next one.
     #[inline]
     pub(super) fn open(&mut self) -> Result<(), Stop> {
-        self.deeper()?;
+        self.increase_depth()?;
         self.at += 1;
         Ok(())
     }
 
     #[inline]
-    fn deeper(&mut self) -> Result<(), Stop> {
+    fn increase_depth(&mut self) -> Result<(), Stop> {
         if self.depth == DEPTH_MAX {
             let help = format!("at most {DEPTH_MAX} are allowed");
             return Err(Mistake::new(self.at as u32, "lists are nested too deeply", help).into());

@@ -69,7 +69,16 @@ impl<C, A> History<C, A> {
 pub fn read_history<M: Recorded, R: Read>(
     events: &mut Events<R>,
 ) -> Result<History<M::Command, M::Answer>, ReadError> {
-    read_history_in_batches(&Static::<M>::new(), events, usize::MAX, &mut |_| usize::MAX)
+    read_whole_history(&Static::<M>::new(), events)
+}
+
+/// Like [`read_history`], with an interpreter.
+pub(crate) fn read_whole_history<M: Interpreter>(
+    model: &M,
+    events: &mut dyn EventSource,
+) -> Result<History<M::Command, M::Answer>, ReadError> {
+    let no_limit = usize::MAX;
+    read_history_in_batches(model, events, no_limit, &mut |_| no_limit)
 }
 
 /// Like [`Recorded`], for a model that is chosen while the program runs, or that belongs to another crate.
@@ -144,24 +153,28 @@ pub(crate) fn read_history_in_batches<M: Interpreter>(
 ) -> Result<History<M::Command, M::Answer>, ReadError> {
     let mut recorder = Recorder::new();
     let mut names: IndexSet<String, FxBuildHasher> = IndexSet::default();
-    let mut has_times = None;
+    let mut file_has_times = None;
     let mut abandoned = 0;
     let are_pairs_keys = events.conventions().are_pairs_keys;
     // Knossos treats a register's nil as an unknown answer. In sets and transactions, nil means that there is
     // nothing.
     let is_nil_known = events.conventions().is_nil_unknown.is_none() && model.reads_lists();
     let orders_same_time = events.conventions().orders_same_time;
-    if orders_same_time || events.conventions().origins.as_ref().is_some_and(|origins| origins.is_joined) {
+    let is_joined = events.conventions().origins.as_ref().is_some_and(|origins| origins.is_joined);
+    if orders_same_time || is_joined {
+        // Both need all operations in memory, so no batch is taken.
         limit = usize::MAX;
     }
     let cut_off = events.read_all(&mut |event| {
-        let needs_time = event.time.is_some() || !event.kind.is_without_answer();
-        if needs_time && event.time.is_some() != *has_times.get_or_insert(event.time.is_some()) {
+        let has_time = event.time.is_some();
+        let is_untimed_failure = !has_time && event.kind.is_without_answer();
+        // The first event decides whether the file has times. Only `fail` and `info` may lack theirs.
+        if !is_untimed_failure && has_time != *file_has_times.get_or_insert(has_time) {
             let help = "write the time of all events, or order them by their lines with `--order lines`";
             // Leaving out a line with an answer could hide a violation.
             let has_answer = event.kind == EventKind::Ok && event.value.is_some();
             let mistake = Mistake::new(event.places.time, "only some events have a time", help);
-            return Err(mistake.maybe_truncated_if(event.time.is_none() && !has_answer));
+            return Err(mistake.maybe_truncated_if(!has_time && !has_answer));
         }
         if are_pairs_keys {
             event.split_key(model.reads_lists());
@@ -174,12 +187,12 @@ pub(crate) fn read_history_in_batches<M: Interpreter>(
                 None => FIRST_NAMED + names.insert_full(name.to_string()).0 as u64,
             },
         };
-        if !needs_time && has_times == Some(true) {
+        if is_untimed_failure && file_has_times == Some(true) {
             // The end of an operation without an answer constrains nothing, so any time will do.
             event.time = recorder.open(process).map(|open| open.call);
         }
         if event.kind != EventKind::Invoke {
-            return end(model, &mut recorder, process, event);
+            return end_operation(model, &mut recorder, process, event);
         }
         let command = model.command_of(event).map_err(|mistake| {
             let is_in_argument = event.value.is_none() || mistake.at == event.places.value;
@@ -211,7 +224,7 @@ pub(crate) fn read_history_in_batches<M: Interpreter>(
 
 /// Ends the open operation of a process. On a mistake, the history is left unchanged.
 #[inline(always)]
-fn end<M: Interpreter>(
+fn end_operation<M: Interpreter>(
     model: &M,
     recorder: &mut Recorder<M::Command, M::Answer>,
     process: u64,

@@ -27,8 +27,8 @@ pub(crate) struct Origins {
     files: Vec<JoinedFile>,
     /// Each client, identified by the index of its file and its name in that file.
     clients: IndexSet<(usize, String), FxBuildHasher>,
-    /// The client and the line of each operation.
-    calls: Vec<(usize, u64)>,
+    /// The call of each operation.
+    calls: Vec<Call>,
     /// The times that the file states for each operation's call and end, even if the events are ordered by
     /// their lines. For an operation without an answer, both are the time of the call.
     pub(super) times: Vec<[Option<u64>; 2]>,
@@ -41,6 +41,13 @@ pub(crate) struct Origins {
     /// The places where files end in the middle of an event.
     pub(crate) cut_offs: Vec<Place>,
     pub(super) quoter: Quoter,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Call {
+    /// An index into [`Origins::clients`].
+    client: usize,
+    line: u64,
 }
 
 #[derive(Clone, Debug)]
@@ -81,7 +88,10 @@ impl Origins {
 
     /// The name of the joined file that is being read.
     pub(crate) fn current_file(&self) -> Option<&str> {
-        self.files.last().filter(|_| self.is_joined).map(|file| &*file.name)
+        if !self.is_joined {
+            return None;
+        }
+        self.files.last().map(|file| &*file.name)
     }
 
     /// Passes an event to `visit`, with a process number that is unique across all files. `stated` is its
@@ -117,10 +127,11 @@ impl Origins {
         if event.kind == EventKind::Invoke {
             self.latest.insert(client, self.calls.len());
             self.times.push([stated; 2]);
-            self.calls.push((client, self.line));
+            self.calls.push(Call { client, line: self.line });
             self.call_at = Some(event.places.process.min(event.places.function));
         } else if let (EventKind::Ok, Some(operation)) = (event.kind, self.latest.get(&client)) {
-            self.times[*operation][1] = stated;
+            let [_, end] = &mut self.times[*operation];
+            *end = stated;
         }
         Ok(())
     }
@@ -129,8 +140,11 @@ impl Origins {
     pub(super) fn advance(&mut self, text: &[u8]) {
         self.quoter.end_record(text, self.files.last().map_or("", |file| &file.name), self.line);
         let newlines = |text| memchr_iter(b'\n', text).count() as u64;
-        if let Some((at, (_, line))) = self.call_at.take().zip(self.calls.last_mut()) {
-            *line += newlines(text.get(..at as usize).unwrap_or_default());
+        // If the record had a call, move it from the first line of the text to the line on which it starts.
+        if let Some(at) = self.call_at.take()
+            && let Some(call) = self.calls.last_mut()
+        {
+            call.line += newlines(text.get(..at as usize).unwrap_or_default());
         }
         self.line += newlines(text);
     }
@@ -145,7 +159,7 @@ impl Origins {
 
     /// Names the client and the place of the operation with this index, as in `3 (a.csv:7)`.
     pub(crate) fn describe(&self, operation: usize) -> String {
-        let (client, line) = self.calls[operation];
+        let Call { client, line } = self.calls[operation];
         let (file, name) = &self.clients[client];
         format!("{name} ({}:{line})", self.files[*file].name).replace(is_unprintable, "\u{fffd}")
     }
@@ -161,17 +175,18 @@ impl Origins {
 
     /// A number for the operation's client that is unique across all files.
     pub(super) fn client_number(&self, operation: usize) -> u64 {
-        self.calls[operation].0 as u64
+        self.calls[operation].client as u64
     }
 
     pub(crate) fn place(&self, operation: usize) -> Place {
-        let (client, line) = self.calls[operation];
-        Place { file: self.files[self.clients[client].0].name.clone(), line }
+        let Call { client, line } = self.calls[operation];
+        let (file, _) = &self.clients[client];
+        Place { file: self.files[*file].name.clone(), line }
     }
 
     /// The name of the client of an operation. If another file has that name too, the number of its file follows: `3#2`.
     pub(crate) fn client(&self, operation: usize) -> String {
-        let (file, name) = &self.clients[self.calls[operation].0];
+        let (file, name) = &self.clients[self.calls[operation].client];
         let is_shared = (0..self.files.len())
             .any(|other| other != *file && self.clients.contains(&(other, name.clone())));
         let name = name.replace(is_unprintable, "\u{fffd}");
@@ -208,9 +223,9 @@ impl Origins {
     /// the units of their times.
     pub(crate) fn why_incompatible(&self, has_units: bool) -> Option<String> {
         let spans = self.by_time();
-        let with_keys =
-            |has_keys| spans.iter().find(|span| span.file.has_keys == has_keys).map(|span| &span.file.name);
-        if let Some((with, without)) = with_keys(true).zip(with_keys(false)) {
+        let with_keys = spans.iter().find(|span| span.file.has_keys).map(|span| &span.file.name);
+        let without_keys = spans.iter().find(|span| !span.file.has_keys).map(|span| &span.file.name);
+        if let (Some(with), Some(without)) = (with_keys, without_keys) {
             return Some(format!(
                 "{with} has keys, and {without} has none; name their fields with --column key=NAME"
             ));

@@ -35,16 +35,15 @@ impl Quoter {
         Self { quotations, ..Self::default() }
     }
 
-    /// Notes an event if its operation is wanted. `started` is the number of operations that started before
-    /// this event.
-    pub(super) fn note(&mut self, event: &Event<'_>, client: usize, started: usize) {
+    /// Notes an event if its operation is wanted. If the event is a call, `next_index` is the index of its operation.
+    pub(super) fn note(&mut self, event: &Event<'_>, client: usize, next_index: usize) {
         let ended = self.open.remove(&client);
         let operation = if event.kind == EventKind::Invoke {
-            if !self.quotations.contains_key(&started) {
+            if !self.quotations.contains_key(&next_index) {
                 return;
             }
-            self.open.insert(client, started);
-            started
+            self.open.insert(client, next_index);
+            next_index
         } else {
             let Some(ended) = ended else { return };
             ended
@@ -73,10 +72,11 @@ impl Quoter {
             let record_text = String::from_utf8_lossy(record);
             // The text of a map in a list begins with the comma after the previous map.
             let without_comma = record_text.trim_start_matches([',', ' ', '\t', '\r', '\n']);
-            let own = if without_comma.starts_with('{') { without_comma } else { record_text.trim_start() };
-            let at = at.max(record_text.len() - own.len());
+            let event_text =
+                if without_comma.starts_with('{') { without_comma } else { record_text.trim_start() };
+            let at = at.max(record_text.len() - event_text.len());
             let line = line + memchr_iter(b'\n', record.get(..at).unwrap_or_default()).count() as u64;
-            let lines = Vec::from_iter(own.trim_end().lines().map(str::trim));
+            let lines = Vec::from_iter(event_text.trim_end().lines().map(str::trim));
             self.quotations.entry(operation).or_default().push(Quotation {
                 place: Place { file: file.to_owned(), line },
                 text: printable(&lines.join(" "), TEXT_MAX),

@@ -19,7 +19,7 @@ pub(super) struct Start<'a> {
     /// The file's first chunk.
     pub(super) text: &'a str,
     /// Whether the file ends with that chunk.
-    pub(super) ends: bool,
+    pub(super) is_final_text: bool,
 }
 
 /// The number of events that decide what holds for all events of a file, such as the unit of their times.
@@ -61,7 +61,7 @@ impl Reader {
             && options.values.is_empty()
             && records.words.is_empty()
             && !layout.has_envelope;
-        Ok((Self { syntax, records, has_usual_names }, layout.title))
+        Ok((Self { syntax, records, has_usual_names }, layout.title_length))
     }
 
     /// Adds the first events of some files to a sample, and learns their habits. It rereads them until
@@ -69,55 +69,69 @@ impl Reader {
     /// they write `0.25`, for example.
     pub(super) fn prepared(mut self, starts: &[Start<'_>], earlier: Sample) -> (Self, Sample) {
         loop {
-            let mut ahead = self.clone();
             let mut sample = earlier;
-            ahead.records.is_learning = true;
-            ahead.records.clock.ranges = [None; 2];
-            for &Start { syntax, text, ends } in starts {
-                let mut at = 0;
-                let mut events = 0;
-                ahead.syntax = syntax.clone();
-                while events < SAMPLE_EVENTS
-                    && let Ok(length) = ahead.read_any(&text[at..], ends, &mut |event| {
-                        sample.add(event);
-                        events += 1;
-                        Ok(())
-                    })
-                {
-                    at += length;
-                }
-            }
-            if let Some(setting) = ahead.records.timeouts.setting() {
-                self.records.names.dismiss(ahead.records.names.name(setting));
+            let learned = self.read_ahead(starts, &mut sample);
+            // A field that holds a timeout setting says nothing about outcomes, so read again without it.
+            if let Some(setting) = learned.timeouts.setting() {
+                self.records.names.dismiss(learned.names.name(setting));
                 continue;
             }
-            if ahead.records.has_whole_operations == Some(false) {
-                sample.jepsen = ahead.records.jepsen;
+            let has_single_events = learned.has_whole_operations == Some(false);
+            if has_single_events {
+                sample.jepsen = learned.jepsen;
             }
-            sample.has_command_events =
-                ahead.records.has_commands == Some(true) && ahead.records.has_whole_operations == Some(false);
-            sample.has_whole_operations = ahead.records.has_whole_operations == Some(true);
-            sample.converts_times = ahead.records.clock.converts;
-            sample.has_unset_times = ahead.records.has_unset_times;
-            self.records.written = ahead.records.written;
-            self.records.has_whole_operations = ahead.records.has_whole_operations;
-            self.has_usual_names &= ahead.records.has_whole_operations != Some(true)
-                && ahead.records.has_commands != Some(true)
-                && !ahead.records.habits.has_nameless_ends;
-            self.records.names = ahead.records.names;
-            let has_same_units = self.records.clock.converts == ahead.records.clock.converts;
-            self.records.clock = ahead.records.clock;
-            self.records.nil_cell = ahead.records.nil_cell;
-            self.has_usual_names &= !self.records.clock.converts;
-            let has_same_habits = self.records.habits == ahead.records.habits;
-            self.records.habits = ahead.records.habits;
+            sample.has_command_events = learned.has_commands == Some(true) && has_single_events;
+            sample.has_whole_operations = learned.has_whole_operations == Some(true);
+            sample.converts_times = learned.clock.converts;
+            sample.has_unset_times = learned.has_unset_times;
+
+            let has_same_units = self.records.clock.converts == learned.clock.converts;
+            let has_same_habits = self.records.habits == learned.habits;
             // The first fraction changes the unit, and with it the values of the earlier times.
-            let has_same_scale = self.records.times == ahead.records.times;
-            self.records.times = ahead.records.times;
+            let has_same_scale = self.records.times == learned.times;
+            self.adopt(learned);
             if has_same_scale && has_same_habits && has_same_units {
                 return (self, sample);
             }
         }
+    }
+
+    /// Lets a copy of this reader add the first events of each file to `sample`. Returns what the copy has learned.
+    fn read_ahead(&self, starts: &[Start<'_>], sample: &mut Sample) -> RecordReader {
+        let mut ahead = self.clone();
+        ahead.records.is_learning = true;
+        ahead.records.clock.ranges = [None; 2];
+        for &Start { syntax, text, is_final_text } in starts {
+            let mut at = 0;
+            let mut events = 0;
+            ahead.syntax = syntax.clone();
+            while events < SAMPLE_EVENTS {
+                let result = ahead.read_any(&text[at..], is_final_text, &mut |event| {
+                    sample.add(event);
+                    events += 1;
+                    Ok(())
+                });
+                let Ok(length) = result else { break };
+                at += length;
+            }
+        }
+        ahead.records
+    }
+
+    /// Takes over what was learned by reading ahead.
+    fn adopt(&mut self, learned: RecordReader) {
+        let needs_general_reader = learned.has_whole_operations == Some(true)
+            || learned.has_commands == Some(true)
+            || learned.habits.has_nameless_ends
+            || learned.clock.converts;
+        self.has_usual_names &= !needs_general_reader;
+        self.records.written = learned.written;
+        self.records.has_whole_operations = learned.has_whole_operations;
+        self.records.names = learned.names;
+        self.records.clock = learned.clock;
+        self.records.nil_cell = learned.nil_cell;
+        self.records.habits = learned.habits;
+        self.records.times = learned.times;
     }
 
     /// The separator of a table's cells, or a comma for other formats.
@@ -130,7 +144,7 @@ impl Reader {
     pub(super) fn read_chunk(
         &mut self,
         text: &str,
-        ends: bool,
+        is_final_text: bool,
         conventions: &mut Conventions,
         visit: &mut Visit<'_>,
     ) -> (usize, Stop) {
@@ -139,7 +153,7 @@ impl Reader {
             let mut event = Event::blank();
             let length = match self.read_usual(&text[at..], &mut event) {
                 Some(length) => conventions.pass(&mut event, visit).map(|()| length).map_err(Stop::from),
-                None => self.read_any(&text[at..], ends, &mut |event| conventions.pass(event, visit)),
+                None => self.read_any(&text[at..], is_final_text, &mut |event| conventions.pass(event, visit)),
             };
             let length = match length {
                 Ok(length) => length,
@@ -174,11 +188,11 @@ impl Reader {
 
     /// Reads at most one record in any spelling, and returns the number of bytes consumed. Not every line
     /// holds a record.
-    pub(super) fn read_any(&mut self, text: &str, ends: bool, visit: &mut Visit<'_>) -> Result<usize, Stop> {
+    pub(super) fn read_any(&mut self, text: &str, is_final_text: bool, visit: &mut Visit<'_>) -> Result<usize, Stop> {
         match &mut self.syntax {
-            Syntax::Document(reader) => reader.next(&mut self.records, text, ends, visit),
-            Syntax::Table(reader) => reader.next(&mut self.records, text, ends, visit),
-            Syntax::JepsenLog(reader) => reader.next(&self.records.words, text, ends, visit),
+            Syntax::Document(reader) => reader.next(&mut self.records, text, is_final_text, visit),
+            Syntax::Table(reader) => reader.next(&mut self.records, text, is_final_text, visit),
+            Syntax::JepsenLog(reader) => reader.next(&self.records.words, text, is_final_text, visit),
         }
     }
 }

@@ -21,8 +21,8 @@ const BROKEN_MAP_SEARCH_MAX: usize = 4_096;
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Layout {
     pub(super) format: Format,
-    /// The length of the title, in bytes.
-    pub(super) title: usize,
+    /// The number of bytes before the header or the first event.
+    pub(super) title_length: usize,
     /// The separator of a table's cells.
     pub(super) separator: u8,
     /// Whether the operations are in an [envelope](super::envelope).
@@ -31,7 +31,7 @@ pub(super) struct Layout {
 
 impl Layout {
     pub(super) fn of(format: Format) -> Self {
-        Self { format, title: 0, separator: b',', has_envelope: false }
+        Self { format, title_length: 0, separator: b',', has_envelope: false }
     }
 }
 
@@ -41,40 +41,40 @@ pub(super) fn recognise(text: &str, records: &mut RecordReader) -> Option<Layout
     let mut title_lines = 0;
     // The first line that may be a broken event. It doesn't count as part of the title, so that it gets
     // reported.
-    let mut suspect = None;
+    let mut broken_event_at = None;
     for line in text.split_inclusive('\n') {
         let start = at;
         at += line.len();
         let line = line.trim_ascii();
-        let layout = |format, separator| {
-            Some(Layout { format, title: suspect.unwrap_or(start), separator, has_envelope: false })
-        };
-        let is_comment = line.is_empty() || line.starts_with(';') || line.starts_with("//");
-        let is_table = || line.starts_with("//") && separator_of_row(line, |_| true).is_some();
-        if is_comment && !is_table() {
+        let is_comment = line.starts_with(';') || (line.starts_with("//") && !is_row_of_event(line));
+        if line.is_empty() || is_comment {
             continue;
         }
         if is_call(line) {
             return Some(Layout::of(Format::JepsenLog));
         }
         if title_lines <= TITLE_LINES_MAX {
-            let shape = shape_of_document(line, &text[start..], records);
-            if let Some((format, shape)) = shape {
-                return Some(Layout { has_envelope: shape == Shape::Envelope, ..layout(format, b',')? });
+            let title_length = broken_event_at.unwrap_or(start);
+            if let Some((format, shape)) = shape_of_document(line, &text[start..], records) {
+                return Some(Layout {
+                    title_length,
+                    has_envelope: shape == Shape::Envelope,
+                    ..Layout::of(format)
+                });
             }
             let names = &records.names;
-            if let Some(format) = document(line, &text[start..], names) {
-                return layout(format, b',');
+            if let Some(format) = format_of_first_map(line, &text[start..], names) {
+                return Some(Layout { title_length, ..Layout::of(format) });
             }
             if let Some((separator, _)) = header(line, names) {
-                return Some(Layout { format: Format::Csv, title: start, separator, has_envelope: false });
+                return Some(Layout { title_length: start, separator, ..Layout::of(Format::Csv) });
             }
             if let Some(separator) = separator_of_row(line, |kind| kind == EventKind::Invoke) {
-                return layout(Format::Csv, separator);
+                return Some(Layout { title_length, separator, ..Layout::of(Format::Csv) });
             }
         }
-        if !line.starts_with("# ") && (line.contains(":inv") || separator_of_row(line, |_| true).is_some()) {
-            suspect = suspect.or(Some(start));
+        if !line.starts_with("# ") && (line.contains(":inv") || is_row_of_event(line)) {
+            broken_event_at = broken_event_at.or(Some(start));
         }
         // A map that is neither an event nor a title ends the search for maps, because the maps inside it
         // aren't events either.
@@ -109,6 +109,10 @@ fn is_title(line: &str, names: &Names) -> bool {
         })
 }
 
+fn is_row_of_event(line: &str) -> bool {
+    separator_of_row(line, |_| true).is_some()
+}
+
 /// Finds a separator with which the second cell of this line is a wanted event type.
 fn separator_of_row(line: &str, is_wanted: fn(EventKind) -> bool) -> Option<u8> {
     SEPARATORS.into_iter().find(|separator| {
@@ -119,7 +123,7 @@ fn separator_of_row(line: &str, is_wanted: fn(EventKind) -> bool) -> Option<u8> 
 }
 
 /// Returns JSON or EDN if the first map in `text`, which starts with `line`, is an event or an operation.
-fn document(line: &str, text: &str, names: &Names) -> Option<Format> {
+fn format_of_first_map(line: &str, text: &str, names: &Names) -> Option<Format> {
     if !line.starts_with(['{', '[', '(', '#']) {
         return None;
     }
@@ -137,16 +141,20 @@ fn document(line: &str, text: &str, names: &Names) -> Option<Format> {
     let is_whole = roles_of_map(Notation::new(map, is_json, false), names, &mut roles).is_ok();
     let has = |role| roles.iter().any(|(found, _)| *found == role);
     let has_operation = [Role::Function, Role::Input, Role::Value].into_iter().any(has);
-    let is_event = roles.contains(&(Role::Process, 0))
-        || (has_operation
-            && (has(Role::Kind) || has(Role::Outcome))
-            && (has(Role::Process) || has(Role::Function)))
-        || (!is_json && has(Role::Kind) && has(Role::Value))
-        || (has_operation && has(Role::Start) && (has(Role::End) || has(Role::Duration)))
-        || (!is_whole && map[..map.floor_char_boundary(BROKEN_MAP_SEARCH_MAX)].contains("process"));
-    is_event.then_some(if is_json { Format::Json } else { Format::Edn })
+    let has_first_ranked_process = roles.contains(&(Role::Process, 0));
+    let is_event = has_operation
+        && (has(Role::Kind) || has(Role::Outcome))
+        && (has(Role::Process) || has(Role::Function));
+    let is_edn_event = !is_json && has(Role::Kind) && has(Role::Value);
+    let is_whole_operation = has_operation && has(Role::Start) && (has(Role::End) || has(Role::Duration));
+    let is_broken_event =
+        !is_whole && map[..map.floor_char_boundary(BROKEN_MAP_SEARCH_MAX)].contains("process");
+    let is_record =
+        has_first_ranked_process || is_event || is_edn_event || is_whole_operation || is_broken_event;
+    is_record.then_some(if is_json { Format::Json } else { Format::Edn })
 }
 
+/// Adds the role and rank of each field to `roles`. On an error, those before it remain.
 fn roles_of_map(mut map: Notation<'_>, names: &Names, roles: &mut Vec<(Role, u8)>) -> Result<(), Stop> {
     map.open()?;
     while !map.closes(b'}')? {

@@ -140,20 +140,23 @@ impl Role {
     /// role's names.
     pub(super) fn of_usual_name(name: &str, is_free: impl Fn(Self) -> bool) -> Option<(Self, u8)> {
         let name = normalized(name);
-        NAMES.iter().filter(|(role, ..)| is_free(*role)).find_map(|(role, _, names)| {
-            let mut names = names.split_whitespace();
-            let rank = names.clone().position(|usual| usual == name).or_else(|| {
-                let is_variant = |usual| is_name_of_time(&name, usual);
-                let count = names.clone().count();
-                match role {
-                    Self::Time | Self::Start | Self::Duration => names.position(is_variant),
-                    Self::End => names.chain(["response", "resp", "returned"]).position(is_variant),
-                    _ => None,
-                }
-                .map(|position| count + position)
-            })?;
-            Some((*role, rank as u8))
-        })
+        Self::all().filter(|role| is_free(*role)).find_map(|role| Some((role, role.rank_of(&name)? as u8)))
+    }
+
+    /// The position of a normalized name among this role's usual names. Variants such as `start_ms` come after all of them.
+    fn rank_of(self, name: &str) -> Option<usize> {
+        let (_, _, usual_names) = NAMES[self as usize];
+        let usual_names = || usual_names.split_whitespace();
+        if let Some(position) = usual_names().position(|usual| usual == name) {
+            return Some(position);
+        }
+        let is_variant = |usual| is_name_of_time(name, usual);
+        let position = match self {
+            Self::Time | Self::Start | Self::Duration => usual_names().position(is_variant)?,
+            Self::End => usual_names().chain(["response", "resp", "returned"]).position(is_variant)?,
+            _ => return None,
+        };
+        Some(usual_names().count() + position)
     }
 
     /// The roles that a user can give to a column, with their names.

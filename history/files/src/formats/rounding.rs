@@ -85,7 +85,7 @@ const PADDED_ZEROS_MIN: u32 = 3;
 /// The precisions of the times in a file.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Precisions {
-    /// The finest and the coarsest step.
+    /// The finest and the coarsest [step](Timestamp::step).
     steps: Option<(u64, u64)>,
     /// For each number of trailing zeros, how many ends have it.
     ends_by_zeros: [u64; 20],
@@ -119,7 +119,10 @@ impl Precisions {
     /// The step to which a client seems to round, although it writes as many digits as the others.
     pub(crate) fn padded_step(&self) -> Option<u64> {
         let (finest, coarsest) = self.steps?;
-        self.frequent_step().filter(|step| coarsest < *step && 10_u64.pow(PADDED_ZEROS_MIN) <= step / finest)
+        let step = self.frequent_step()?;
+        let is_coarser_than_written = coarsest < step;
+        let pads_whole_unit = 10_u64.pow(PADDED_ZEROS_MIN) <= step / finest;
+        (is_coarser_than_written && pads_whole_unit).then_some(step)
     }
 
     /// The coarsest step on which far more ends fall than the finer ends would suggest.

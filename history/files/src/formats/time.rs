@@ -59,7 +59,8 @@ impl TimeUnit {
             return Ok(Timestamp::whole(whole));
         }
         if !self.has_fractions() {
-            let room = u64::MAX.ilog10().saturating_sub(whole.max(1).ilog10() + 1);
+            let whole_digits = whole.max(1).ilog10() + 1;
+            let room = u64::MAX.ilog10().saturating_sub(whole_digits);
             self.fraction_digits = room.clamp(1, FRACTION_DIGITS_MAX) as u8;
             let help = "write fractions starting with the first event, or use only whole numbers";
             return Err(Mistake::new(at, "the times before this one have no fraction", help));

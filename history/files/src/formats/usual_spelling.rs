@@ -66,7 +66,9 @@ pub(super) fn map<'a, const IS_JSON: bool>(
         }
     }
     cursor.skip("}")?;
-    (0 < places.process && 0 < places.kind && 0 < places.function).then_some(cursor.at() as usize)
+    // A place is still 0 if its field didn't appear.
+    let has_required_fields = 0 < places.process && 0 < places.kind && 0 < places.function;
+    has_required_fields.then_some(cursor.at() as usize)
 }
 
 /// Reads a line of a Jepsen log.
@@ -93,7 +95,10 @@ pub(super) fn log_line<'a>(text: &'a str, event: &mut Event<'a>) -> Option<usize
         event.value = Some(cursor.number_or("nil")?);
     }
     // Failures are left to the general reader, because a failed compare-and-set may have a special meaning.
-    cursor.line_end().filter(|_| event.kind != EventKind::Fail)
+    if event.kind == EventKind::Fail {
+        return None;
+    }
+    cursor.line_end()
 }
 
 /// Reads a line of a table whose columns are in the usual order.
@@ -108,7 +113,7 @@ pub(super) fn row<'a>(
     let mut columns =
         table.columns.strip_prefix(&[Some(Role::Process), Some(Role::Kind), Some(Role::Function)])?;
     // Consumes the next column if it has this role.
-    let mut has = |role| {
+    let mut take_column = |role| {
         let Some(rest) = columns.strip_prefix(&[Some(role)]) else { return false };
         columns = rest;
         true
@@ -118,27 +123,25 @@ pub(super) fn row<'a>(
     event.kind = cursor.kind()?;
     places.function = cursor.comma()?;
     event.function = cursor.function()?;
+    // The places of absent columns keep this value until the end of the line is known.
     places.key = u32::MAX;
     places.value = u32::MAX;
     places.time = u32::MAX;
-    if has(Role::Key) {
+    if take_column(Role::Key) {
         places.key = cursor.comma()?;
         event.key = cursor.cell()?.filter(|key| *key != Data::Nil);
     }
-    if has(Role::Value) {
+    if take_column(Role::Value) {
         places.value = cursor.comma()?;
-        event.value = cursor.cell()?;
-        if event.value.is_none() {
-            event.value = Some(Data::Nil);
-        }
+        event.value = Some(cursor.cell()?.unwrap_or(Data::Nil));
     }
-    if has(Role::Time) {
+    if take_column(Role::Time) {
         places.time = cursor.comma()?;
         let timestamp = cursor.time(&mut times)?;
         event.time = Some(timestamp.time);
         event.timestamp = Some(timestamp);
     }
-    if has(Role::Position) {
+    if take_column(Role::Position) {
         cursor.comma()?;
         event.position = cursor.number().map(|number| number as u64);
     }

@@ -90,17 +90,28 @@ impl ValueWords {
             Data::Text(word) if self.guesses && means_no_value(word) => &**word,
             _ => return ValueMeaning::Text,
         };
-        let (words, meaning) = match usage {
-            ValueUse::Written => (&mut self.written, ValueMeaning::Text),
-            ValueUse::Repeated => return ValueMeaning::Text,
-            _ if self.written.contains(word) => return ValueMeaning::Text,
-            _ if self.has_appends && word.starts_with(char::is_alphabetic) => return ValueMeaning::Text,
-            ValueUse::Read | ValueUse::Expected => (&mut self.guessed, ValueMeaning::Nil),
-        };
-        if !words.contains(word) {
-            words.insert(word.to_owned());
+        match usage {
+            ValueUse::Written => {
+                remember(&mut self.written, word);
+                ValueMeaning::Text
+            }
+            ValueUse::Repeated => ValueMeaning::Text,
+            ValueUse::Read | ValueUse::Expected => {
+                let may_be_appended = self.has_appends && word.starts_with(char::is_alphabetic);
+                if may_be_appended || self.written.contains(word) {
+                    return ValueMeaning::Text;
+                }
+                remember(&mut self.guessed, word);
+                ValueMeaning::Nil
+            }
         }
-        meaning
+    }
+}
+
+/// Adds a word, and copies it only if it is new.
+fn remember(words: &mut BTreeSet<String>, word: &str) {
+    if !words.contains(word) {
+        words.insert(word.to_owned());
     }
 }
 

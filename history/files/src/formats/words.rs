@@ -110,7 +110,11 @@ impl Meaning {
             _ => {
                 let text = normalized(text);
                 let row = PARTS.iter().find(|(_, parts)| parts.split(' ').any(|part| text.contains(part)));
-                row.map(|(meaning, _)| *meaning).or(text.starts_with("err").then_some(Self::Error))
+                match row {
+                    Some((meaning, _)) => Some(*meaning),
+                    None if text.starts_with("err") => Some(Self::Error),
+                    None => None,
+                }
             }
         })
     }
@@ -177,14 +181,16 @@ impl Words {
     /// Finds the operation with this name, according to the user's words or else the common ones.
     pub(super) fn function(&self, word: &str) -> Option<Function> {
         let chosen = self.operations.iter().find(|(_, chosen)| chosen.eq_ignore_ascii_case(word));
-        chosen.map(|(function, _)| *function).or_else(|| Function::of_name(word)).or_else(|| {
-            match normalized(word).trim_start_matches("op") {
-                "compareandset" | "compareandswap" => Some(Function::CompareAndSet),
-                "transaction" => Some(Function::Transaction),
-                // With a space it is a command and its argument, such as `HGET all`.
-                name => Function::of_name(name).filter(|_| !word.contains(' ')),
-            }
-        })
+        if let Some(function) = chosen.map(|(function, _)| *function).or_else(|| Function::of_name(word)) {
+            return Some(function);
+        }
+        match normalized(word).trim_start_matches("op") {
+            "compareandset" | "compareandswap" => Some(Function::CompareAndSet),
+            "transaction" => Some(Function::Transaction),
+            // With a space it is a command and its argument, such as `HGET all`.
+            _ if word.contains(' ') => None,
+            name => Function::of_name(name),
+        }
     }
 }
 

@@ -35,15 +35,18 @@ impl Interpreter for WorkloadCommands {
     }
 
     fn command_of(&self, event: &Event<'_>) -> Result<Request, Mistake> {
-        let object =
-            event.value.as_ref().filter(|_| event.function == Function::Command).unwrap_or(&Data::Nil);
+        let object = match (event.function, &event.value) {
+            (Function::Command, Some(object)) => object,
+            _ => &Data::Nil,
+        };
         let command = Fields { object, at: event.places.value }.command()?;
-        let from = field(object, "from").and_then(number).filter(|_| command == Command::Subscribe);
+        let from = if command == Command::Subscribe { field(object, "from").and_then(number) } else { None };
         Ok((command, from))
     }
 
     fn answer_of(&self, (command, from): &Request, event: &Event<'_>) -> Result<Option<Answer>, Mistake> {
         let given = event.value.as_ref();
+        // `answer` is `None` if it is missing or malformed, and `expected` describes its form for the error.
         let (answer, expected) = match command {
             Command::Read { .. } | Command::Take => {
                 (given.and_then(value).map(Answer::Value), "a value, or null")
@@ -136,7 +139,7 @@ impl Fields<'_> {
             "confirm" => Command::Confirm { value: field(self.object, "value").and_then(present_value) },
             "acquire" => Command::Acquire { key: self.value("key")?, lease: self.lease()? },
             "renew" => {
-                let lease = field(self.object, "lease_ms").map(|_| self.lease()).transpose()?;
+                let lease = if field(self.object, "lease_ms").is_some() { Some(self.lease()?) } else { None };
                 Command::Renew { key: self.value("key")?, lease }
             }
             "release" => Command::Release { key: self.value("key")? },
@@ -163,6 +166,7 @@ impl Fields<'_> {
     }
 }
 
+/// Reads the answer of an acquire: a token, yes or no. Nil and 0 mean no.
 fn grant(answer: &Data<'_>) -> Option<Answer> {
     match optional(answer, number) {
         Some(None | Some(0)) => Some(Answer::Accepted(false)),
@@ -202,14 +206,14 @@ fn lists(answer: &Data<'_>, accesses: &[ListAccess]) -> Option<Answer> {
         ),
     };
     let reads = accesses.iter().filter(|access| access.is_read()).count();
-    items(answer)
-        .filter(|lists| lists.len() == reads)?
-        .iter()
-        .map(list)
-        .collect::<Option<_>>()
-        .map(Answer::Lists)
+    let lists = items(answer)?;
+    if lists.len() != reads {
+        return None;
+    }
+    Some(Answer::Lists(lists.iter().map(list).collect::<Option<_>>()?))
 }
 
+/// Reads the answer of a subscribe or a receive. `asked` is the first position that the command stated.
 fn entries(answer: &Data<'_>, asked: Option<u64>) -> Option<Answer> {
     // A misspelt field would look like a subscription that gets nothing.
     if !has_only_fields(answer, &["entries", "from", "trimmed", "ended"]) {

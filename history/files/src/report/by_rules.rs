@@ -43,6 +43,15 @@ pub(super) struct Recording<'a, C, A> {
     pub(super) times: Option<Vec<[u64; 2]>>,
 }
 
+/// A call or an end. Calls sort before ends, so an operation that starts when another one ends is concurrent with it.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Event {
+    time: u64,
+    is_end: bool,
+    /// The index of its operation.
+    index: usize,
+}
+
 impl<C, A> Recording<'_, C, A> {
     pub(super) fn judge(&self, rules: &Rules, budget: Budget) -> Judgement {
         let operations = &self.history.operations;
@@ -51,13 +60,12 @@ impl<C, A> Recording<'_, C, A> {
             Vec::from_iter(operations.iter().map(|operation| (self.command)(&operation.command).workload()));
         let is_judged =
             |index: &usize| workloads[*index].is_none_or(|workload| rules.workloads.contains(&workload));
-        // Calls sort before ends, so an operation that starts when another one ends is concurrent with it.
         let mut events = Vec::new();
         for index in (0..operations.len()).filter(is_judged) {
             let Operation { call, end, outcome, .. } = &operations[index];
-            events.push((*call, false, index));
+            events.push(Event { time: *call, is_end: false, index });
             if *end != u64::MAX {
-                events.push((*end, true, index));
+                events.push(Event { time: *end, is_end: true, index });
             }
             findings.answered += usize::from(outcome.is_certain() && workloads[index].is_some());
         }
@@ -66,9 +74,10 @@ impl<C, A> Recording<'_, C, A> {
         // The checker numbers the operations itself. These lists map its numbers to our indices, and back.
         let mut indices = Vec::new();
         let mut numbers = vec![0; operations.len()];
-        for (_, is_end, index) in events {
+        for Event { is_end, index, .. } in events {
             if let Some(times) = &self.times {
-                checker.set_time(Duration::from_nanos(times[index][usize::from(is_end)]));
+                let [call, end] = times[index];
+                checker.set_time(Duration::from_nanos(if is_end { end } else { call }));
             }
             if is_end {
                 checker.end(numbers[index], self.outcome(index));
@@ -97,7 +106,8 @@ impl<C, A> Recording<'_, C, A> {
                 (!checker.was_tested(workload))
                     .then(|| format!("no answer tested the workload `{name}`, so any system would pass"))
             } else {
-                (workloads.contains(&Some(workload)))
+                workloads
+                    .contains(&Some(workload))
                     .then(|| format!("it has operations that are not judged without `--workload {name}`"))
             }
         });
@@ -199,8 +209,8 @@ impl<C, A> Recording<'_, C, A> {
         };
         let mut involved = anomaly.operations.clone();
         involved.sort_unstable();
-        let mut numbers =
-            Vec::from_iter((0..started).rev().filter(is_context).take(SHOWN_MAX).chain(involved.clone()));
+        let recent_context = (0..started).rev().filter(is_context).take(SHOWN_MAX);
+        let mut numbers = Vec::from_iter(recent_context.chain(involved.clone()));
         numbers.sort_unstable();
         numbers.dedup();
         let shown = |&number: &usize| {
@@ -219,11 +229,11 @@ impl<C, A> Recording<'_, C, A> {
             }
         };
         let name = |number: usize| self.history.operation_name(indices[number]);
-        let placed = |step: CycleStep| CycleStep {
+        let renumber = |step: CycleStep| CycleStep {
             operation: numbers.partition_point(|other| *other < step.operation),
             ..step
         };
-        cycle.extend(anomaly.cycle(&name).into_iter().map(placed));
+        cycle.extend(anomaly.cycle(&name).into_iter().map(renumber));
         Counterexample {
             reason: anomaly.sentence(&name),
             started,

@@ -41,10 +41,16 @@ struct Use<'a> {
 /// The writes to one register, each list sorted by call.
 #[derive(Default)]
 struct Writes<'a> {
-    /// The writes that certainly took effect, each with the latest end among it and the writes before it.
-    certain: Vec<(Use<'a>, u64)>,
+    /// The writes that certainly took effect.
+    certain: Vec<CertainWrite<'a>>,
     /// The writes with an unknown outcome, by value.
     unknown: BTreeMap<&'a Value, Vec<Use<'a>>>,
+}
+
+struct CertainWrite<'a> {
+    write: Use<'a>,
+    /// The latest end among this write and those before it.
+    latest_end: u64,
 }
 
 struct ReadChecker<'a> {
@@ -53,7 +59,7 @@ struct ReadChecker<'a> {
     writes: BTreeMap<&'a Value, Writes<'a>>,
     checker: PartChecker<State>,
     /// The budget for each search.
-    steps: u64,
+    steps_per_search: u64,
     /// No further search starts once [`PartChecker::steps`] reaches this value.
     steps_end: u64,
 }
@@ -66,36 +72,42 @@ pub(super) fn among_few_reads(
     steps_end: u64,
 ) -> Option<Contradiction> {
     let AnyModel::Transactions(registers) = &model.0 else { return None };
-    let mut by_end = Vec::new();
+    let mut reads_by_end = Vec::new();
     let mut writes: BTreeMap<_, Writes<'_>> = BTreeMap::new();
     for (transaction, Operation { command, outcome, end, .. }) in (0..).zip(transactions.iter().copied()) {
         let effect = model.0.field_effect(&command.command, outcome.answer())?;
-        let used = |(register, value)| Use {
+        let to_use = |(register, value)| Use {
             transaction,
             register,
             value: Option::unwrap_or(value, &registers.initial),
         };
-        by_end.extend(effect.reads.into_iter().map(used));
-        for write in effect.writes.into_iter().map(used) {
+        reads_by_end.extend(effect.reads.into_iter().map(to_use));
+        for write in effect.writes.into_iter().map(to_use) {
             let Writes { certain, unknown } = writes.entry(write.register).or_default();
             if outcome.is_certain() {
-                let latest_end = certain.last().map_or(*end, |(_, latest)| *end.max(latest));
-                certain.push((write, latest_end));
+                let latest_end = certain.last().map_or(*end, |previous| previous.latest_end.max(*end));
+                certain.push(CertainWrite { write, latest_end });
             } else {
                 unknown.entry(write.value).or_default().push(write);
             }
         }
     }
-    by_end.sort_by_cached_key(|read| transactions[read.transaction as usize].end);
-    let mut checker =
-        ReadChecker { model, transactions, writes, checker: PartChecker::new(), steps: 0, steps_end };
-    let mut by_register = by_end.clone();
-    by_register.sort_by_key(|read| read.register);
+    reads_by_end.sort_by_cached_key(|read| transactions[read.transaction as usize].end);
+    let mut checker = ReadChecker {
+        model,
+        transactions,
+        writes,
+        checker: PartChecker::new(),
+        steps_per_search: 0,
+        steps_end,
+    };
+    let mut reads_by_register = reads_by_end.clone();
+    reads_by_register.sort_by_key(|read| read.register);
     for size in WINDOWS {
-        checker.steps = steps_end.min(READ_STEPS * size as u64);
-        for reads in
-            [&by_end[..]].into_iter().chain(by_register.chunk_by(|one, next| one.register == next.register))
-        {
+        checker.steps_per_search = steps_end.min(READ_STEPS * size as u64);
+        // Slide half-overlapping windows over all reads, and then over those of each register.
+        let per_register = reads_by_register.chunk_by(|one, next| one.register == next.register);
+        for reads in [&reads_by_end[..]].into_iter().chain(per_register) {
             let mut windows =
                 (0..reads.len()).step_by(size / 2).map(|start| &reads[start..reads.len().min(start + size)]);
             if let Some(window) = windows.find(|window| checker.has_no_order(window, None)) {
@@ -117,20 +129,23 @@ impl<'a> ReadChecker<'a> {
     fn writes_before(&self, read: &Use<'_>, with_origin: bool) -> Vec<Use<'a>> {
         let Some(Writes { certain, unknown }) = self.writes.get(read.register) else { return Vec::new() };
         let Operation { call, end, .. } = *self.transaction(read);
-        let called = &certain[..certain.partition_point(|(write, _)| self.transaction(write).call <= end)];
+        let called = &certain[..certain.partition_point(|other| self.transaction(&other.write).call <= end)];
+        let mut writers = called.iter().map(|other| self.transaction(&other.write));
         // A write that ended before this time was overwritten before the read began.
-        let mut writers = called.iter().map(|(write, _)| self.transaction(write));
-        let since = writers.rfind(|writer| writer.end < call).map_or(0, |writer| writer.call);
-        let recent =
-            called.iter().rev().take_while(|(_, latest_end)| since <= *latest_end).map(|(write, _)| write);
+        let overwritten_before = writers.rfind(|writer| writer.end < call).map_or(0, |writer| writer.call);
+        let recent = called
+            .iter()
+            .rev()
+            .take_while(|other| overwritten_before <= other.latest_end)
+            .map(|other| &other.write);
         let origins = called
             .iter()
-            .map(|(write, _)| write)
-            .filter(|write| write.value == read.value && self.transaction(write).end < since);
+            .map(|other| &other.write)
+            .filter(|write| write.value == read.value && self.transaction(write).end < overwritten_before);
         let origin = if with_origin { origins.max_by_key(|write| self.transaction(write).end) } else { None };
         let unknown = unknown.get(read.value).into_iter().flatten();
         recent
-            .filter(|write| since <= self.transaction(write).end)
+            .filter(|write| overwritten_before <= self.transaction(write).end)
             .chain(unknown.take_while(|write| self.transaction(write).call <= end))
             .chain(origin)
             .copied()
@@ -152,13 +167,15 @@ impl<'a> ReadChecker<'a> {
         if self.steps_end <= self.checker.steps {
             return false;
         }
+        // Each transaction is cut down to its accesses that matter here, and their answers.
         let mut parts = BTreeMap::<u32, (Vec<_>, Vec<_>)>::new();
         for read in reads {
             let (accesses, answer) = parts.entry(read.transaction).or_default();
             accesses.push(Access::Read(read.register.clone()));
             answer.push(Some(read.value.clone()));
         }
-        for Use { transaction, register, value } in self.writes_around(reads, required.is_some()) {
+        let with_origins = required.is_some();
+        for Use { transaction, register, value } in self.writes_around(reads, with_origins) {
             let (accesses, _) = parts.entry(transaction).or_default();
             accesses.push(Access::Write(register.clone(), value.clone()));
         }
@@ -181,16 +198,18 @@ impl<'a> ReadChecker<'a> {
         let indices = &Vec::from_iter(0..history.len() as u32);
         let start = &self.model.initial();
         let selection = Selection { model: self.model, history: &history, indices, start };
-        self.checker.decide(&selection, &|index| roles[index as usize], self.steps) == Found::NoOrder
+        self.checker.decide(&selection, &|index| roles[index as usize], self.steps_per_search)
+            == Found::NoOrder
     }
 
     /// Shrinks and describes the contradiction among reads that cannot be ordered. The reads must be sorted
     /// by end.
     fn reduced(mut self, reads: &[Use<'a>]) -> Contradiction {
-        self.steps *= REDUCTION_FACTOR;
+        self.steps_per_search *= REDUCTION_FACTOR;
         self.steps_end = self.checker.steps + REDUCTION_STEPS;
         let reads = necessary(reads.iter().rev().copied().collect(), |reads| self.has_no_order(reads, None));
-        let mut writes = self.writes_around(&reads, true);
+        let with_origins = true;
+        let mut writes = self.writes_around(&reads, with_origins);
         writes.retain(|write| self.transaction(write).outcome.is_certain());
         let writers = BTreeSet::from_iter(writes.iter().map(|write| write.transaction));
         let writers = necessary(writers.into_iter().rev().collect(), |writers| {
@@ -206,25 +225,30 @@ impl<'a> ReadChecker<'a> {
             );
             return Contradiction::new(operations, reason);
         }
+        let reason = self.describe(&operations, &reads, &writes);
+        Contradiction { operations, reason, has_labels: true, cycle: Vec::new() }
+    }
+
+    /// Says what each of these transactions read and wrote, and which was the first to begin after its end.
+    fn describe(&self, operations: &[u32], reads: &[Use<'a>], writes: &[Use<'a>]) -> String {
         let mut reason = "it is T1, and no order of all writes gives the reads below.".to_owned();
         for (place, transaction) in operations.iter().enumerate() {
             let mut facts = Vec::new();
-            for (uses, verb, preposition) in [(&reads, "read", "from"), (&writes, "wrote", "to")] {
-                facts.extend(uses.iter().filter(|used| used.transaction == *transaction).map(|used| {
-                    format!(
-                        "{verb} {} {preposition} the register {}",
-                        shown(used.value),
-                        shown(used.register)
-                    )
-                }));
+            for (uses, verb, preposition) in [(reads, "read", "from"), (writes, "wrote", "to")] {
+                for used in uses.iter().filter(|used| used.transaction == *transaction) {
+                    let value = shown(used.value);
+                    let register = shown(used.register);
+                    facts.push(format!("{verb} {value} {preposition} the register {register}"));
+                }
             }
             let end = self.transactions[*transaction as usize].end;
-            let calls = operations.iter().map(|other| self.transactions[*other as usize].call).zip(1..);
-            let next = calls.filter(|(call, _)| end < *call).min();
-            facts.extend(next.map(|(_, label): (_, u32)| format!("ended before T{label} began")));
+            let calls = operations.iter().map(|other| self.transactions[*other as usize].call).zip(1_u32..);
+            if let Some((_, label)) = calls.filter(|(call, _)| end < *call).min() {
+                facts.push(format!("ended before T{label} began"));
+            }
             reason += &format!("\nT{} {}.", place + 1, facts.join(", and "));
         }
-        Contradiction { operations, reason, has_labels: true, cycle: Vec::new() }
+        reason
     }
 }
 

@@ -61,10 +61,10 @@ pub(super) fn check_in_batches<M: Model + Clone>(
     events: &mut dyn EventSource,
     Reading { budget, in_memory_max, kept_max, detail }: Reading,
 ) -> Result<Report, ReadError> {
-    let batch = (in_memory_max / BATCHES_IN_MEMORY).max(1);
+    let batch_size = (in_memory_max / BATCHES_IN_MEMORY).max(1);
     let mut feeder = Feeder {
-        checker: OnlineChecker::new(model.clone(), budget).keeping(batch),
-        batch,
+        checker: OnlineChecker::new(model.clone(), budget).keeping(batch_size),
+        batch_size,
         kept_max,
         open: Vec::new(),
         passed_until: None,
@@ -74,12 +74,13 @@ pub(super) fn check_in_batches<M: Model + Clone>(
     let mut removed = 0;
     let history = read_history_in_batches(interpreter, events, in_memory_max, &mut |recorder| {
         removed += feeder.take_old_operations(recorder);
-        recorder.operations().len() + batch.max(recorder.operations().len())
+        recorder.operations().len() + batch_size.max(recorder.operations().len())
     })?;
+    // If no batch was taken, the whole history is in memory.
     if feeder.passed_until.is_none() {
         return Ok(report(model, &history, budget, detail)?);
     }
-    feeder.pass(&history.operations, u64::MAX);
+    feeder.check_until(&history.operations, u64::MAX);
     let verdict = match feeder.result {
         Ok(()) => ReportedVerdict::Linearizable,
         Err(Stopped::Undecided) => ReportedVerdict::NeedsWholeHistory,
@@ -102,7 +103,7 @@ struct Feeder<M: Model> {
     checker: OnlineChecker<M>,
     /// The number of recent operations that are held back, in case later lines have earlier events. It is
     /// also the number of operations between two checks.
-    batch: usize,
+    batch_size: usize,
     /// See [`Reading::kept_max`].
     kept_max: usize,
     /// The checker's handle for each operation in the recorder, if its call has been passed on.
@@ -124,56 +125,65 @@ enum Stopped<M: Model> {
     Undecided,
 }
 
-/// An event: its time, whether it is an end, and the index of its operation.
-type Event = (u64, bool, u32);
+/// A call or an end. Events sort by time, and calls come before ends at the same time.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Event {
+    time: u64,
+    is_end: bool,
+    /// The index of its operation.
+    index: u32,
+}
 
 impl<M: Model> Feeder<M> {
     /// Passes on all but the most recent events, and removes the operations that have ended. Returns their number.
     fn take_old_operations(&mut self, recorder: &mut Recorder<M::Command, M::Answer>) -> usize {
         let operations = recorder.operations();
-        let recent = &operations[operations.len().saturating_sub(self.batch)..];
+        let recent = &operations[operations.len().saturating_sub(self.batch_size)..];
         let first_recent = recent.iter().map(|operation| operation.call).min();
         let until = first_recent.and_then(|call| call.checked_sub(1));
         let Some(until) = until.max(self.passed_until) else { return 0 };
-        self.pass(operations, until);
+        self.check_until(operations, until);
+        // Drop the handles of the operations that the recorder removes, so that the indices still match.
         let mut ends = operations.iter().map(|operation| operation.end);
         self.open.retain(|_| ends.next().is_some_and(|end| until < end));
         recorder.remove_ended(until)
     }
 
     /// Checks the events up to this time.
-    fn pass(&mut self, operations: &[Operation<M::Command, M::Answer>], until: u64) {
+    fn check_until(&mut self, operations: &[Operation<M::Command, M::Answer>], until: u64) {
         let known = self.open.len();
         self.open.resize_with(operations.len(), || None);
         let mut events: Vec<Event> = Vec::new();
         for (index, operation) in operations.iter().enumerate() {
             let is_called = index < known && Some(operation.call) <= self.passed_until;
             if !is_called && operation.call <= until {
-                events.push((operation.call, false, index as u32));
+                events.push(Event { time: operation.call, is_end: false, index: index as u32 });
             }
             let has_ended = operation.end != u64::MAX || operation.outcome != Outcome::Unknown;
             if has_ended && operation.end <= until {
-                events.push((operation.end, true, index as u32));
+                events.push(Event { time: operation.end, is_end: true, index: index as u32 });
             }
         }
         events.sort_unstable();
         // An event that arrives too late even invalidates a violation, because it may be the write of a value
         // that was read.
-        if events.first().is_some_and(|(time, ..)| Some(*time) <= self.passed_until) {
+        if events.first().is_some_and(|first| Some(first.time) <= self.passed_until) {
             self.result = Err(Stopped::Undecided);
         }
         self.passed_until = Some(until);
         if self.result.is_ok() {
-            self.result = events.chunks(2 * self.batch).try_for_each(|events| self.check(operations, events));
+            self.result = events
+                .chunks(2 * self.batch_size)
+                .try_for_each(|events| self.check_batch(operations, events));
         }
     }
 
-    fn check(
+    fn check_batch(
         &mut self,
         operations: &[Operation<M::Command, M::Answer>],
         events: &[Event],
     ) -> Result<(), Stopped<M>> {
-        for (time, is_end, index) in events {
+        for Event { time, is_end, index } in events {
             let Operation { process, command, outcome, position, .. } = &operations[*index as usize];
             let open = &mut self.open[*index as usize];
             if *is_end {
@@ -186,7 +196,7 @@ impl<M: Model> Feeder<M> {
         }
         if let Err(violation) = self.checker.check() {
             let later_calls =
-                events.iter().filter(|(time, is_end, _)| !is_end && violation.explanation.prefix_end < *time);
+                events.iter().filter(|event| !event.is_end && violation.explanation.prefix_end < event.time);
             return Err(Stopped::Violated { started: self.calls - later_calls.count(), violation });
         }
         let kept = self.checker.operations().max(OPERATIONS_PER_KEY * self.checker.parts());

@@ -136,7 +136,10 @@ fn failed_source<M: Model>(
 ) -> Option<usize> {
     let seen = wrong.outcome.answer()?;
     let initial = model.initial();
-    let gives_answer = |state: &M::State| model.fits(seen, &model.step(state, &wrong.command).0);
+    let gives_answer = |state: &M::State| {
+        let (answer, _) = model.step(state, &wrong.command);
+        model.fits(seen, &answer)
+    };
     let is_source = |operation: &Operation<M::Command, M::Answer>| {
         let state = match model.effect(&operation.command, None) {
             Effect::Write(state) | Effect::ConditionalWrite(state) | Effect::Replace(_, state) => Some(state),
@@ -202,6 +205,7 @@ fn counterexample<M: Model>(
     };
     let mut context: Vec<usize> = (0..operations.len()).filter(is_context).collect();
     context.sort_by_cached_key(|index| operations[*index].call);
+    // Show all involved operations, and the most recent ones of the rest.
     let first_recent = context.len().saturating_sub(SHOWN_MAX);
     let mut involved = explanation.operations.iter().peekable();
     let mut indices = Vec::new();

@@ -7,7 +7,7 @@ use super::rules::Rules;
 use super::standard_model::{BATCH, StandardModel, Workload as FileModel};
 use crate::formats::{
     Event, EventSource, Function, Interpreter, Mistake, ReadError, Recorded, WorkloadCommands,
-    read_history_in_batches,
+    read_history_in_batches, read_whole_history,
 };
 use seaworthy_history::models::{
     Counter, CounterCommand, Keyed, KeyedCommand, ListAccess, Register, RegisterAnswer, RegisterCommand,
@@ -37,11 +37,10 @@ pub(super) fn judge_events(
 ) -> Result<Judgement, ReadError> {
     let model = match model {
         None => {
-            let history =
-                &read_history_in_batches(&WorkloadCommands, events, usize::MAX, &mut |_| usize::MAX)?;
+            let history = &read_whole_history(&WorkloadCommands, events)?;
             let command = |(command, _): &(Command, _)| command.clone();
             let answer = |answer: &Answer| Some(answer.clone());
-            // The clock of the file may have rounded an end down.
+            // Add one tick to each end, because the clock of the file may have rounded it down.
             let convert = |&[call, end]: &[Option<u64>; 2]| {
                 Some([events.nanoseconds(call?)?, events.nanoseconds(end?.checked_add(1)?)?])
             };
@@ -49,7 +48,7 @@ pub(super) fn judge_events(
             return Ok(Recording { history, command, answer, can_settle: true, times }.judge(rules, budget));
         }
         Some(FileModel::Standard(_)) => {
-            let history = &read_history_in_batches(&WithoutAppends, events, usize::MAX, &mut |_| usize::MAX)?;
+            let history = &read_whole_history(&WithoutAppends, events)?;
             let recording = Recording {
                 history,
                 command: convert_register_command,
@@ -102,6 +101,7 @@ impl Interpreter for WithoutAppends {
         event: &Event<'_>,
     ) -> Result<Option<RegisterAnswer>, Mistake> {
         let answer = Keyed::<Register>::answer(command, event)?;
+        // Drop the `Ok` of a write, because `convert_register_answer` takes every `Ok` for a swap.
         Ok(answer.filter(|answer| *answer != RegisterAnswer::Ok || event.function == Function::CompareAndSet))
     }
 

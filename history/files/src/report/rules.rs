@@ -31,12 +31,12 @@ impl Rules {
     /// Fails if none of the workloads supports the option. The message lists the valid ones.
     pub fn allow(&mut self, option: &str) -> Result<(), String> {
         let named = Workload::ALL.into_iter().filter(|workload| self.workloads.contains(workload));
-        let own = named.flat_map(|workload| {
+        let options = named.flat_map(|workload| {
             workload.row().options.iter().map(move |(name, promise)| (workload, name, promise))
         });
         let full_name = |workload: Workload, name: &str| format!("{}.{name}", workload.name());
         let mut is_known = false;
-        for (workload, name, promise) in own.clone() {
+        for (workload, name, promise) in options.clone() {
             if option == *name || option == full_name(workload, name) {
                 *promise(&mut self.promises) = true;
                 is_known = true;
@@ -45,7 +45,7 @@ impl Rules {
         if is_known {
             return Ok(());
         }
-        let names = Vec::from_iter(own.map(|(workload, name, _)| full_name(workload, name)));
+        let names = Vec::from_iter(options.map(|(workload, name, _)| full_name(workload, name)));
         let known = if names.is_empty() {
             "they have none".to_owned()
         } else {
@@ -64,11 +64,14 @@ impl fmt::Display for Rules {
     /// Writes text such as `register; log, trims`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let described = self.workloads.iter().map(|workload| {
-            let own =
+            let enabled =
                 workload.row().options.iter().filter(|(_, promise)| *promise(&mut self.promises.clone()));
-            let isolation = (*workload == Workload::Transactions).then(|| self.promises.isolation.name());
-            let words = [workload.name()].into_iter().chain(isolation).chain(own.map(|(name, _)| *name));
-            Vec::from_iter(words).join(", ")
+            let mut words = vec![workload.name()];
+            if *workload == Workload::Transactions {
+                words.push(self.promises.isolation.name());
+            }
+            words.extend(enabled.map(|(name, _)| *name));
+            words.join(", ")
         });
         f.write_str(&Vec::from_iter(described).join("; "))
     }

@@ -88,32 +88,40 @@ impl Workload {
     /// Detects the workload from the first operations and answers in a file.
     pub fn recognise<R: Read>(events: &Events<R>) -> Self {
         let model = StandardModel::recognise(events);
-        let is_append = |event: &Event<'_>| {
-            (event.function != Function::Read).then_some(event.function == Function::Append)
-        };
-        // A key with its value looks like a two-element list. But only a key is present at the start of a
-        // read.
-        let has_pairs =
-            || events.find(|event| (event.function == Function::Read).then(|| is_list(&event.value)));
-        let reads_list = || {
-            let has_pairs = has_pairs() == Some(true);
-            events
-                .find(|event| answer_of_read(event, has_pairs).map(|answer| matches!(answer, Data::List(_))))
-        };
         match model {
-            StandardModel::Set
-                if reads_list().map_or_else(|| only_adds_numbers_again(events), |is_list| !is_list) =>
-            {
-                Self::Counter
-            }
+            StandardModel::Set if is_counter(events) => Self::Counter,
             StandardModel::Transactions if events.find(first_change) == Some(Function::Append) => {
                 Self::ListAppend
             }
-            StandardModel::Register if events.find(is_append) == Some(true) && reads_list() == Some(true) => {
+            StandardModel::Register
+                if first_update(events) == Some(Function::Append) && reads_lists(events) == Some(true) =>
+            {
                 Self::ListAppend
             }
             _ => Self::Standard(model),
         }
+    }
+}
+
+/// The function of the first event that isn't a read.
+fn first_update<R: Read>(events: &Events<R>) -> Option<Function> {
+    events.find(|event| Some(event.function).filter(|function| *function != Function::Read))
+}
+
+/// Whether the first read that returned something returned a list. `None` if there is no such read.
+fn reads_lists<R: Read>(events: &Events<R>) -> Option<bool> {
+    // A key with its value looks like a two-element list. The start of the first read tells them apart, because
+    // only a key can be present there.
+    let has_pairs =
+        events.find(|event| (event.function == Function::Read).then(|| is_list(&event.value))) == Some(true);
+    events.find(|event| answer_of_read(event, has_pairs).map(|answer| matches!(answer, Data::List(_))))
+}
+
+/// Whether the additions in a file go to a counter rather than to a set.
+fn is_counter<R: Read>(events: &Events<R>) -> bool {
+    match reads_lists(events) {
+        Some(reads_lists) => !reads_lists,
+        None => only_adds_numbers_again(events),
     }
 }
 
@@ -122,7 +130,7 @@ impl Workload {
 fn only_adds_numbers_again<R: Read>(events: &Events<R>) -> bool {
     let mut numbers = BTreeSet::new();
     let mut repeats = false;
-    let other = events.find(|event| match (event.function, event.kind, &event.value) {
+    let other_event = events.find(|event| match (event.function, event.kind, &event.value) {
         (Function::Add, EventKind::Invoke, Some(Data::Integer(number))) => {
             repeats |= !numbers.insert(*number);
             None
@@ -132,7 +140,7 @@ fn only_adds_numbers_again<R: Read>(events: &Events<R>) -> bool {
         _ => Some(()),
     });
     // Reads further on in a long file could still return a set.
-    repeats && other.is_none() && events.is_in_memory()
+    repeats && other_event.is_none() && events.is_in_memory()
 }
 
 fn is_list(value: &Option<Data<'_>>) -> bool {
@@ -197,6 +205,7 @@ pub fn check_events<R: Read>(
 
 /// See [`CheckOptions::initial`].
 pub(super) fn usual_initial<R: Read>(events: &Events<R>) -> Value {
+    // The search stops at the first event without a key, or at the first read of an empty string.
     let reads_empty_text = |event: &Event<'_>| match (&event.key, answer_of_read(event, false)) {
         (None, _) => Some(false),
         (Some(_), Some(Data::Text(text))) if text.is_empty() => Some(true),

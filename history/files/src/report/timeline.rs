@@ -11,18 +11,32 @@ const COMMAND_MAX: usize = 36;
 /// The maximum number of columns between two moments. With more, the timeline looks empty.
 const GAP_MAX: usize = 8;
 
+/// Starts sort before ends, because an operation that starts when another one ends is concurrent with it.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Moment {
+    time: u64,
+    is_end: bool,
+}
+
+impl Moment {
+    fn start(time: u64) -> Self {
+        Self { time, is_end: false }
+    }
+
+    fn end(time: u64) -> Self {
+        Self { time, is_end: true }
+    }
+}
+
 /// Draws the operations as a timeline, in order of their starts. Each line shows the process, the command, and a bar
 /// from start to end.
 ///
 /// The bars preserve the order of events but not the time between them, so `a` happened before `b` if and only if its
 /// bar ends before `b`'s starts. An open-ended bar means that the outcome is unknown.
 pub fn timeline(operations: &[ShownOperation], width: usize) -> Vec<String> {
-    // Starts sort before ends, because an operation that starts when another one ends is concurrent with it.
-    let moments: BTreeSet<(u64, bool)> = operations
-        .iter()
-        .flat_map(|operation| [Some((operation.start, false)), operation.end.map(|end| (end, true))])
-        .flatten()
-        .collect();
+    let starts = operations.iter().map(|operation| Moment::start(operation.start));
+    let ends = operations.iter().filter_map(|operation| operation.end).map(Moment::end);
+    let moments: BTreeSet<Moment> = starts.chain(ends).collect();
     let name = |operation: &ShownOperation| match &*operation.process {
         "" => String::new(),
         process => shortened(&format!("process {process}"), PROCESS_MAX) + "  ",
@@ -34,13 +48,13 @@ pub fn timeline(operations: &[ShownOperation], width: usize) -> Vec<String> {
     let command_width = widest(&commands);
     let room = width.saturating_sub(name_width + command_width + 2);
     let gap = (room.saturating_sub(1) / moments.len().max(1)).clamp(1, GAP_MAX);
-    let column = |moment: (u64, bool)| moments.range(..moment).count() * gap;
+    let column = |moment: Moment| moments.range(..moment).count() * gap;
     let last = moments.len() * gap;
     let mut lines: Vec<(usize, String)> = Vec::new();
     for (operation, (name, command)) in operations.iter().zip(names.iter().zip(&commands)) {
-        let start = column((operation.start, false));
+        let start = column(Moment::start(operation.start));
         let bar = match operation.end {
-            Some(end) => format!("├{}┤", "─".repeat(column((end, true)) - start - 1)),
+            Some(end) => format!("├{}┤", "─".repeat(column(Moment::end(end)) - start - 1)),
             None => format!("├{}?", "─".repeat(last - start - 1)),
         };
         let line = format!("{name:name_width$}{command:command_width$}  {:start$}{bar}", "");

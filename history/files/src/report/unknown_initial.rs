@@ -38,7 +38,7 @@ pub(super) fn check_with_unknown_initial(
             report(&Keyed(Register::new(first.clone())), &history, reading.budget, detail)
                 .map(|report| report.verdict)
         };
-        let candidates = first_values(&history.operations);
+        let candidates = initial_candidates(&history.operations);
         let mut is_decided = true;
         for first in &candidates {
             match verdict(first, Detail::Verdict)? {
@@ -50,15 +50,17 @@ pub(super) fn check_with_unknown_initial(
             undecided += 1;
             continue;
         }
-        // The first value that explains the most operations shows the violation best.
+        // The initial value that explains the most operations shows the violation best.
         let mut violations = Vec::new();
-        for first in candidates.iter().take(if reading.detail == Detail::Verdict { 1 } else { usize::MAX }) {
+        let wanted = if reading.detail == Detail::Verdict { 1 } else { candidates.len() };
+        for first in candidates.iter().take(wanted) {
             if let ReportedVerdict::NotLinearizable(found) = verdict(first, reading.detail)? {
                 violations.push(found);
             }
         }
         let mut found =
             violations.into_iter().rev().max_by_key(|found| found.started).expect("there is a candidate");
+        // `started` counts the operations of this key. Convert it to a count among those of all keys.
         let mut own_calls: Vec<u64> = history.operations.iter().map(|operation| operation.call).collect();
         own_calls.sort_unstable();
         let last_call = own_calls[found.started.saturating_sub(1)];
@@ -77,7 +79,7 @@ pub(super) fn check_with_unknown_initial(
 /// The initial value can be seen no later than by the first operation in the order that determines the
 /// register's value. That operation has started by the time the first such operation ends. Until then, only
 /// appends can have changed the value.
-fn first_values(operations: &[RegisterOperation]) -> IndexSet<Value, FxBuildHasher> {
+fn initial_candidates(operations: &[RegisterOperation]) -> IndexSet<Value, FxBuildHasher> {
     let model = Keyed(Register::default());
     let ends =
         operations.iter().filter(|operation| operation.is_checkpoint(&model)).map(|operation| operation.end);

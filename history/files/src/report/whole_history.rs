@@ -41,14 +41,13 @@ pub(super) fn report_whole(
     if matches!(model.0, AnyModel::Transactions(_)) {
         return report_transactions(model, history, budget, detail, cycle);
     }
-    let mut unknown = history.operations.iter().filter(|operation| {
+    let mut unknown_additions = history.operations.iter().filter(|operation| {
         operation.outcome == Outcome::Unknown
             && matches!(operation.command.command, Command::Counter(CounterCommand::Add(_)))
     });
-    // With positions, only the general search finds an order.
-    if unknown.nth(COUNTER_UNKNOWN_MAX).is_some()
-        && history.operations.iter().all(|operation| operation.position.is_none())
-    {
+    let has_too_many_unknown = unknown_additions.nth(COUNTER_UNKNOWN_MAX).is_some();
+    // A history with positions keeps the full budget, because only the general search finds its order.
+    if has_too_many_unknown && history.operations.iter().all(|operation| operation.position.is_none()) {
         budget.steps /= COUNTER_DIVISOR;
     }
     let verdict = check(model, &history.operations, budget)?;
@@ -76,8 +75,8 @@ fn report_transactions(
         return violated(found);
     }
     let all = &history.operations;
-    let short = Budget { steps: budget.attempt(0, all.len()) };
-    let mut verdict = check(model, all, short)?;
+    let first_budget = Budget { steps: budget.attempt(0, all.len()) };
+    let mut verdict = check(model, all, first_budget)?;
     let needs_reads = match verdict {
         Verdict::Linearizable(_) => false,
         Verdict::NotLinearizable(_) => detail == Detail::Counterexample,
@@ -90,7 +89,7 @@ fn report_transactions(
         abridge(&mut found);
         return violated(found);
     }
-    if matches!(verdict, Verdict::Undecided(_)) && short != budget {
+    if matches!(verdict, Verdict::Undecided(_)) && first_budget != budget {
         verdict = check(model, all, budget)?;
     }
     if let Verdict::NotLinearizable(violation) = &mut verdict {
@@ -117,6 +116,7 @@ fn abridge(found: &mut Counterexample) {
     }
 }
 
+/// Runs `find` on each part of the history, and shows the contradiction whose impossible answer came first.
 fn earliest_contradiction(
     model: &Keyed<AnyModel>,
     history: &AnyHistory,
@@ -129,6 +129,7 @@ fn earliest_contradiction(
         let indices: Vec<u32> =
             part.iter().copied().filter(|index| all[*index as usize].outcome != Outcome::Failed).collect();
         let mut found = find(&Vec::from_iter(indices.iter().map(|index| &all[*index as usize])))?;
+        // Convert the positions in the part to indices in the history.
         for number in &mut found.operations {
             *number = indices[*number as usize];
         }

@@ -61,6 +61,43 @@ impl Clock {
     pub(super) fn new(chosen: &[(String, Unit)]) -> Self {
         Self { chosen: chosen.to_vec(), converts: !chosen.is_empty(), ..Self::default() }
     }
+
+    /// The unit that the user chose last for the field with this name.
+    fn chosen_unit(&self, field: &str) -> Option<Unit> {
+        let (_, unit) = self.chosen.iter().rfind(|(name, _)| name.eq_ignore_ascii_case(field))?;
+        Some(*unit)
+    }
+
+    /// If a time is far from the previous one, checks whether both are one date in different units.
+    fn compare_with_previous(&mut self, number: u64) {
+        let previous = std::mem::replace(&mut self.last_number, number);
+        if previous.min(number) < previous.max(number) / SUSPECT_RATIO {
+            self.date = self.date.or(same_date(previous, number));
+        }
+    }
+}
+
+/// A time as it is written, before any unit is applied to it.
+struct WrittenTime {
+    date: Option<Timestamp>,
+    zone: Option<Zone>,
+    /// A number with units, such as `1.5ms`.
+    span: Option<Timestamp>,
+    /// The nanoseconds of the date or the span, or else the whole part of the plain number.
+    number: u64,
+}
+
+impl WrittenTime {
+    fn parse(part: &Part<'_>) -> Result<Self, Mistake> {
+        let (date, span, plain) = match &part.data {
+            Data::Integer(number) => (None, None, u64::try_from(*number).ok().map(Timestamp::whole)),
+            Data::Text(text) => (Date::parse(text), with_units(text), Unit::NANOSECOND.convert(text)),
+            _ => (None, None, None),
+        };
+        let (date, zone) = date.map(|date| (date.timestamp, date.zone)).unzip();
+        let number = date.or(span).or(plain).ok_or_else(|| not_a_time(part.at))?.time;
+        Ok(Self { date, zone, span, number })
+    }
 }
 
 impl Data<'_> {
@@ -102,13 +139,20 @@ impl RecordReader {
         }
     }
 
-    /// The time of a start or an end.
-    pub(super) fn time(
+    pub(super) fn start_time(
         &mut self,
         record: &Record<'_>,
         role: Role,
-        is_end: bool,
     ) -> Result<Option<Timestamp>, Mistake> {
+        self.time(record, role, false)
+    }
+
+    pub(super) fn end_time(&mut self, record: &Record<'_>, role: Role) -> Result<Option<Timestamp>, Mistake> {
+        self.time(record, role, true)
+    }
+
+    /// Reads the time with this role, and widens the range of the starts or the ends to include it.
+    fn time(&mut self, record: &Record<'_>, role: Role, is_end: bool) -> Result<Option<Timestamp>, Mistake> {
         let Some(part) = record.part(role).filter(|part| part.data != Data::Nil) else { return Ok(None) };
         let mut timestamp = self.timestamp(record, part)?;
         if role == Role::Duration
@@ -130,26 +174,23 @@ impl RecordReader {
     /// Parses one time, which may be a date, a number with units, or a plain number, and learns what it
     /// reveals about the units.
     fn timestamp(&mut self, record: &Record<'_>, part: &Part<'_>) -> Result<Timestamp, Mistake> {
-        let (date, span, number) = match &part.data {
-            Data::Integer(number) => (None, None, u64::try_from(*number).ok().map(Timestamp::whole)),
-            Data::Text(text) => (Date::parse(text), with_units(text), Unit::NANOSECOND.convert(text)),
-            _ => (None, None, None),
-        };
-        let (date, zone) = date.map(|date| (date.timestamp, date.zone)).unzip();
-        let number = date.or(span).or(number).ok_or_else(|| not_a_time(part.at))?.time;
+        let WrittenTime { date, zone, span, number } = WrittenTime::parse(part)?;
+        // Two zones are enough to show that they differ.
         if part.field.role != Some(Role::Duration) && self.clock.zones.len() < 2 {
             self.clock.zones.insert(zone.unwrap_or(Zone::Known));
         }
         let clock = &mut self.clock;
         let name = self.names.name(part.field);
-        let chosen =
-            |name: &str| Some(clock.chosen.iter().rfind(|(chosen, _)| chosen.eq_ignore_ascii_case(name))?.1);
         let unit_part = record.unit(part.field);
         let unit_of_record = unit_part.and_then(|unit_part| Unit::of_name(&unit_part.data.word()));
         let stated = if date.is_some() {
             Some(Unit::NANOSECOND)
         } else {
-            chosen(name).or(self.names.unit(part.field)).or(unit_of_record).or(chosen(ANY))
+            clock
+                .chosen_unit(name)
+                .or(self.names.unit(part.field))
+                .or(unit_of_record)
+                .or(clock.chosen_unit(ANY))
         };
         clock.has_unit_field |= unit_of_record.is_some();
         if let Some(unit_part) = unit_part
@@ -164,15 +205,16 @@ impl RecordReader {
             let message = format!("unknown unit in the field {:?}", self.names.name(unit_part.field));
             return Err(Mistake::new(unit_part.at, message, help));
         }
-        let last = std::mem::replace(&mut clock.last_number, number);
-        if last.min(number) < last.max(number) / SUSPECT_RATIO {
-            clock.date = clock.date.or(same_date(last, number));
-        }
-        let differs = stated.is_some_and(|unit| unit != *clock.first_unit.get_or_insert(unit));
+        clock.compare_with_previous(number);
+        clock.first_unit = clock.first_unit.or(stated);
+        let differs = stated.is_some() && stated != clock.first_unit;
         let needs_unit = differs || span.is_some() || part.field.role == Some(Role::Duration);
         clock.converts |= self.is_learning && (needs_unit || clock.date.is_some());
         if !clock.converts && !needs_unit {
-            return date.map_or_else(|| self.times.read(&part.data, part.at), Ok);
+            return match date {
+                Some(date) => Ok(date),
+                None => self.times.read(&part.data, part.at),
+            };
         }
         let mistake = |problem: &str| {
             let example = shell_quoted(&format!(
@@ -193,10 +235,13 @@ impl RecordReader {
         }
         let is_near =
             |unit: &Unit| clock.date.is_some_and(|date| date.abs_diff(number * unit.nanoseconds) < NEAR_DATE);
-        let unit = chosen(name).or(Unit::of_date(number).filter(is_near)).or(stated);
-        // Zero is the same in every unit.
-        let unit = unit.or((part.data == Data::Integer(0)).then_some(Unit::NANOSECOND));
-        let unit = unit.ok_or_else(|| mistake("is not known"))?;
+        let unit = clock.chosen_unit(name).or(Unit::of_date(number).filter(is_near)).or(stated);
+        let unit = match unit {
+            Some(unit) => unit,
+            // Zero is the same in every unit.
+            None if part.data == Data::Integer(0) => Unit::NANOSECOND,
+            None => return Err(mistake("is not known")),
+        };
         clock.converted_units.insert(unit.nanoseconds);
         unit.convert(&part.data.word()).ok_or_else(|| mistake("makes this time too large"))
     }
@@ -215,7 +260,10 @@ impl RecordReader {
     /// Converts the time of an event to nanoseconds. Returns `None` if the file states no unit.
     pub(in crate::formats) fn nanoseconds(&self, time: u64) -> Option<u64> {
         let has_unit = self.clock.converts || self.clock.first_unit.is_some();
-        u64::try_from(self.comparable_time(time) / 1_000_000_000).ok().filter(|_| has_unit)
+        if !has_unit {
+            return None;
+        }
+        u64::try_from(self.comparable_time(time) / 1_000_000_000).ok()
     }
 
     /// Returns a doubt if the ends are so much larger than the starts that they probably use a finer unit.
@@ -228,6 +276,7 @@ impl RecordReader {
         }
         let units = Unit::decimal();
         let units_apart = ((ratio / SUSPECT_RATIO).ilog(1_000) as usize + 1).min(units.len() - 1);
+        // Among the pairs of units that are this far apart, prefer one that agrees with a field's name.
         let pairs = || units[units_apart..].iter().copied().zip(units);
         let named = pairs().find(|(coarse, fine)| {
             self.names.unit(starts.field) == Some(*coarse) || self.names.unit(ends.field) == Some(*fine)

@@ -30,7 +30,7 @@ impl<'a> Record<'a> {
                 Data::Text(text) if is_quoted => text.trim_ascii(),
                 _ => return data,
             };
-            let mut notation = Notation::new(text, true, true);
+            let mut notation = Notation::complete_json(text);
             match notation.value() {
                 Ok(value) if notation.at == text.len() => value.into_owned(),
                 _ => data,

@@ -128,19 +128,17 @@ impl RecordReader {
 
     /// Passes the events of a record to `visit`, if a client caused them.
     pub(super) fn read(&mut self, record: &mut Record<'_>, visit: &mut Visit<'_>) -> Result<(), Mistake> {
-        let process_of = |record: &Record<'_>| match record.get(Role::Process) {
-            Some(Data::Integer(number @ 0..)) => Process::Number(*number as u64),
-            _ => Process::parse(Cow::Owned(record.word(Role::Process).into_owned())),
-        };
-        let outer = record.has(Role::Process).then(|| process_of(record));
-        if !outer.as_ref().is_some_and(Process::is_nemesis) {
-            if *self.has_commands.get_or_insert_with(|| record.has_workload_command()) {
+        // The process may also be inside the request, where it only shows once that is unpacked.
+        let outer_process = record.has(Role::Process).then(|| process_of(record));
+        if !outer_process.as_ref().is_some_and(Process::is_nemesis) {
+            let has_commands = *self.has_commands.get_or_insert_with(|| record.has_workload_command());
+            if has_commands {
                 record.keep_only_command();
             } else {
                 self.unpack_request(record);
             }
         }
-        let process = outer.unwrap_or_else(|| process_of(record));
+        let process = outer_process.unwrap_or_else(|| process_of(record));
         if process.is_nemesis() {
             self.jepsen.has_nemesis = true;
             return Ok(());
@@ -154,9 +152,9 @@ impl RecordReader {
         let is_whole_operation =
             *self.has_whole_operations.get_or_insert(record.has(Role::Start) && !is_call);
         let result = if is_whole_operation {
-            self.operation(record, event, visit)
+            self.visit_operation(record, event, visit)
         } else {
-            self.event(record, event, is_call, visit)
+            self.visit_event(record, event, is_call, visit)
         };
         record.note_uses(&mut self.names);
         if self.is_learning { Ok(()) } else { result }
@@ -164,7 +162,7 @@ impl RecordReader {
 
     fn lost_operation(&mut self, record: &Record<'_>, is_call: bool) -> LostOperation {
         let is_end = self.has_whole_operations == Some(false) && record.has(Role::Kind) && !is_call;
-        let start = self.time(record, record.either(Role::Start, Role::Time), false).ok().flatten();
+        let start = self.start_time(record, record.either(Role::Start, Role::Time)).ok().flatten();
         LostOperation {
             is_harmless: is_end || self.function(record) == Ok(Function::Read),
             start: start.map(|start| start.time.saturating_sub(start.step / 2)),
@@ -172,7 +170,7 @@ impl RecordReader {
     }
 
     /// Passes on a record that is the start or the end of an operation.
-    fn event<'a>(
+    fn visit_event<'a>(
         &mut self,
         record: &mut Record<'a>,
         mut event: Event<'a>,
@@ -181,14 +179,18 @@ impl RecordReader {
     ) -> Result<(), Mistake> {
         self.require_event(record)?;
         event.function = self.function_of_event(record, is_call)?;
+        // A record that ends an operation shows that the call has returned.
+        let has_returned = true;
+        let is_command_of_own_store = event.function == Function::Command
+            && record.has(Role::Command)
+            && self.has_commands != Some(true);
         let content;
-        if event.function == Function::Command && record.has(Role::Command) && self.has_commands != Some(true)
-        {
+        if is_command_of_own_store {
             if record.word(Role::ReadMode) == "stale" {
                 return Ok(());
             }
             if !is_call {
-                event.kind = kind_of(self.outcome(record, event.function, true)?);
+                event.kind = kind_of(self.outcome(record, event.function, has_returned)?);
             }
             // No time is set, because Seaworthy's own events are already in order, and several can share one
             // virtual time.
@@ -199,7 +201,7 @@ impl RecordReader {
                 event.kind = EventKind::Invoke;
                 content = self.argument(record, event.function);
             } else {
-                (event.kind, content) = self.end(record, event.function, true)?;
+                (event.kind, content) = self.outcome_and_answer(record, event.function, has_returned)?;
             }
             let own_time = if is_call { Role::Start } else { Role::End };
             let has_own_times = self.names.has_seen(Role::Start) && self.names.has_seen(Role::End);
@@ -219,13 +221,13 @@ impl RecordReader {
     }
 
     /// Passes on the start and the end of a record that is a whole operation.
-    fn operation<'a>(
+    fn visit_operation<'a>(
         &mut self,
         record: &mut Record<'a>,
         mut call: Event<'a>,
         visit: &mut Visit<'_>,
     ) -> Result<(), Mistake> {
-        let start = self.time(record, Role::Start, false)?;
+        let start = self.start_time(record, Role::Start)?;
         let end_role = self.end_role();
         // Recorders have several ways to say that an operation never ended.
         let end = match record.get(end_role) {
@@ -234,7 +236,7 @@ impl RecordReader {
                 None
             }
             Some(data) if data.is_unset_time() => None,
-            _ => self.time(record, end_role, true)?,
+            _ => self.end_time(record, end_role)?,
         };
         let is_row_cut = self.format == Format::Csv && !record.has(end_role) && record.labels.is_empty();
         if start.is_none() || is_row_cut || !self.names.has_seen(end_role) {
@@ -243,24 +245,24 @@ impl RecordReader {
             return Err(Mistake::new(record.start, "the operation lacks its start or its end", help));
         }
         call.function = self.function(record)?;
-        let (kind, answer) = self.end(record, call.function, end.is_some())?;
+        let (kind, answer) = self.outcome_and_answer(record, call.function, end.is_some())?;
         if kind == EventKind::Invoke || (kind == EventKind::Ok && end.is_none()) {
             let help = "write `ok` with the time of the answer, `fail`, or `info` if the outcome is unknown";
             return Err(Mistake::new(record.at(Role::Kind), "the operation has no end", help));
         }
         call.key = self.key(record);
-        let mut last = Event { kind, ..call.clone() };
+        let mut end_event = Event { kind, ..call.clone() };
         call.set_time(start);
-        last.set_time(end.or(start));
+        end_event.set_time(end.or(start));
         let argument = self.argument(record, call.function);
         fill(&mut call, record, argument, Role::Start)?;
-        fill(&mut last, record, answer, end_role)?;
+        fill(&mut end_event, record, answer, end_role)?;
         visit(&mut call)?;
-        visit(&mut last)
+        visit(&mut end_event)
     }
 
     /// Finds out how an operation ended, and what it answered.
-    fn end<'a>(
+    fn outcome_and_answer<'a>(
         &mut self,
         record: &mut Record<'a>,
         function: Function,
@@ -279,6 +281,7 @@ impl RecordReader {
             Meaning::Return if has_returned => self.outcome_by_output(record, function),
             meaning => meaning,
         };
+        // The role `Expected` tells `fill` that the content is a previous value.
         if has_returned && let Some(previous) = self.previous_value(record, function, meaning) {
             return Ok((EventKind::Ok, (Some(previous), Role::Expected)));
         }
@@ -315,10 +318,9 @@ impl RecordReader {
         if self.words.is_error(&part.data.word()) {
             return Ok(EventKind::Info);
         }
-        if flag.is_none()
-            && part.data.word().is_empty()
-            && !(role == Role::Swapped && self.habits.denies_swaps)
-        {
+        let is_empty = flag.is_none() && part.data.word().is_empty();
+        let needs_word = role == Role::Swapped && self.habits.denies_swaps;
+        if is_empty && !needs_word {
             return Ok(EventKind::Ok);
         }
         self.habits.denies_swaps |= role == Role::Swapped && flag == Some(false);
@@ -338,9 +340,10 @@ impl RecordReader {
 
     fn function_of_event(&mut self, record: &Record<'_>, is_call: bool) -> Result<Function, Mistake> {
         let function = self.function(record);
-        let is_nameless = function.is_err() && !is_call && record.word(Role::Function).is_empty();
+        let is_unrecognised_end = function.is_err() && !is_call;
         // A table row that lacks the cell altogether is truncated rather than nameless.
-        let is_nameless = is_nameless && (self.format != Format::Csv || record.has(Role::Function));
+        let is_truncated = self.format == Format::Csv && !record.has(Role::Function);
+        let is_nameless = is_unrecognised_end && record.word(Role::Function).is_empty() && !is_truncated;
         self.habits.has_nameless_ends |= is_nameless && self.is_learning;
         if self.habits.has_nameless_ends {
             let process = record.word(Role::Process);
@@ -352,14 +355,15 @@ impl RecordReader {
                 _ => {}
             }
         }
-        // The outcome is parsed first, so that a wrong type is reported before a wrong name. An end without
-        // an answer needs no name.
-        if function.is_err()
-            && !is_call
-            && kind_of(self.outcome(record, Function::Transaction, true)?).is_without_answer()
-            && is_nameless
-        {
-            return Ok(Function::Transaction);
+        if is_unrecognised_end {
+            let stand_in = Function::Transaction;
+            let has_returned = true;
+            // Parse the outcome in any case, so that a wrong type is reported before a wrong name.
+            let kind = kind_of(self.outcome(record, stand_in, has_returned)?);
+            // An end without an answer needs no name.
+            if is_nameless && kind.is_without_answer() {
+                return Ok(stand_in);
+            }
         }
         function
     }
@@ -395,6 +399,7 @@ impl RecordReader {
         }
     }
 
+    /// Takes the key out of the record. In a table, an empty cell means that there is none.
     fn key<'a>(&self, record: &mut Record<'a>) -> Option<Data<'a>> {
         record.take_key().filter(|key| self.format != Format::Csv || *key != Data::Nil)
     }
@@ -428,6 +433,13 @@ impl RecordReader {
     }
 }
 
+fn process_of(record: &Record<'_>) -> Process<'static> {
+    match record.get(Role::Process) {
+        Some(Data::Integer(number @ 0..)) => Process::Number(*number as u64),
+        _ => Process::parse(Cow::Owned(record.word(Role::Process).into_owned())),
+    }
+}
+
 fn kind_of(meaning: Meaning) -> EventKind {
     match meaning {
         Meaning::Return | Meaning::Ok => EventKind::Ok,
@@ -441,16 +453,22 @@ fn kind_of(meaning: Meaning) -> EventKind {
 fn fill<'a>(
     event: &mut Event<'a>,
     record: &Record<'_>,
-    (data, value): Content<'a>,
-    time: Role,
+    content: Content<'a>,
+    time_role: Role,
 ) -> Result<(), Mistake> {
+    let (data, value_role) = content;
     // If the value comes from one of these fields, the record says explicitly that the read found nothing.
-    event.is_nil_unknown = !matches!(value, Role::Found | Role::Kind);
-    event.is_previous_value = value == Role::Expected;
-    let [process, kind, function, key, value, time] =
-        [Role::Process, Role::Kind, Role::Function, Role::Key, value, time].map(|role| record.at(role));
+    event.is_nil_unknown = !matches!(value_role, Role::Found | Role::Kind);
+    event.is_previous_value = value_role == Role::Expected;
     event.value = data;
-    event.places = Places { process, kind, function, key, value, time };
+    event.places = Places {
+        process: record.at(Role::Process),
+        kind: record.at(Role::Kind),
+        function: record.at(Role::Function),
+        key: record.at(Role::Key),
+        value: record.at(value_role),
+        time: record.at(time_role),
+    };
     event.position = parse_position(&record.word(Role::Position), record.at(Role::Position))?;
     Ok(())
 }

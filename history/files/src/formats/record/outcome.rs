@@ -30,7 +30,8 @@ impl Timeouts {
     /// Returns the field if it is a setting, meaning that it is 1 in every record or also holds larger
     /// numbers.
     pub(in crate::formats) fn setting(self) -> Option<Field> {
-        self.field.filter(|_| self.has_greater_numbers || !self.is_ever_unset)
+        let is_setting = self.has_greater_numbers || !self.is_ever_unset;
+        if is_setting { self.field } else { None }
     }
 
     fn add(&mut self, flag: Option<&Part<'_>>) {
@@ -48,8 +49,10 @@ impl RecordReader {
     fn stated_type(&self, record: &Record<'_>) -> Option<Meaning> {
         let types = record.labels.iter().filter(|label| label.field.role == Some(Role::Kind));
         let word = types.min_by_key(|label| label.field.rank)?.data.word();
-        let usual = EventKind::of_name(&word).and_then(|_| Meaning::of(&word));
-        usual.filter(|meaning| *meaning != Meaning::Return && self.words.chosen(&word).is_none())
+        if EventKind::of_name(&word).is_none() || self.words.chosen(&word).is_some() {
+            return None;
+        }
+        Meaning::of(&word).filter(|meaning| *meaning != Meaning::Return)
     }
 
     /// Whether a record is the start of an operation.
@@ -60,7 +63,7 @@ impl RecordReader {
         }
     }
 
-    /// Returns what a label means, or `None` if its word is unknown.
+    /// Returns what a label means, or `None` if its word is unknown. [`Meaning::Return`] means that it says nothing.
     fn meaning(&self, label: &Part<'_>) -> Option<Meaning> {
         let word = label.data.word();
         let is_flag = matches!(label.field.role, Some(Role::Failed | Role::Unknown));
@@ -73,6 +76,7 @@ impl RecordReader {
         if word.is_empty() {
             return Some(Meaning::Return);
         }
+        // Find the usual meaning. Unless an arm returns early, the user's choice for the word overrides it below.
         let usual = match (label.field.role, flag) {
             (Some(Role::Failed), None) if label.data.is_placeholder() => Some(Meaning::Return),
             (Some(Role::Failed), Some(true)) => Some(Meaning::Refused),
@@ -107,8 +111,11 @@ impl RecordReader {
             return usual;
         }
         let is_ambiguous = matches!(usual, None | Some(Meaning::Error | Meaning::Refused));
-        let wildcard = || if is_ambiguous { self.words.chosen(ANY) } else { None };
-        self.words.chosen(&word).or_else(wildcard).or(usual)
+        match self.words.chosen(&word) {
+            Some(chosen) => Some(chosen),
+            None if is_ambiguous => self.words.chosen(ANY).or(usual),
+            None => usual,
+        }
     }
 
     fn is_named_timeout(&self, label: &Part<'_>) -> bool {
@@ -141,7 +148,8 @@ impl RecordReader {
         };
         match stated {
             Some(Meaning::Fail) if record.labels.iter().any(is_timeout) => {
-                return Ok(self.failed_timeout(EventKind::Fail, function != Function::Read));
+                let is_in_doubt = function != Function::Read;
+                return Ok(self.failed_timeout(EventKind::Fail, is_in_doubt));
             }
             Some(meaning @ (Meaning::Fail | Meaning::Info)) => return Ok(meaning),
             _ => {}
@@ -152,18 +160,21 @@ impl RecordReader {
         });
         let says_ok =
             stated.is_some() || record.labels.iter().any(|label| self.meaning(label) == Some(Meaning::Ok));
+        // The greatest meaning among the labels wins.
         let mut outcome = Meaning::Return;
-        let mut source = None;
+        let mut deciding_label = None;
         for label in &record.labels {
             let is_error = label.field.role == Some(Role::Error);
+            let contradicts_ok = |meaning: Meaning| is_error && says_ok && Meaning::Absent < meaning;
             let meaning = match self.meaning(label) {
                 Some(meaning) if self.words.chosen(&label.data.word()).is_some() => meaning,
                 // Jepsen notes errors that its client has handled.
                 _ if is_error && stated.is_some() && self.format == Format::Edn => continue,
+                // A vague error doesn't put a stated failure in doubt.
                 Some(Meaning::Info) if is_error && failure.is_some() && is_vague(&label.data.word()) => {
                     continue;
                 }
-                Some(meaning) if !(is_error && says_ok && Meaning::Absent < meaning) => meaning,
+                Some(meaning) if !contradicts_ok(meaning) => meaning,
                 None if matches!(label.field.role, Some(Role::Failed | Role::Unknown)) => {
                     return Err(self.unknown_flag(label));
                 }
@@ -175,10 +186,10 @@ impl RecordReader {
             };
             if outcome < meaning {
                 outcome = meaning;
-                source = Some(label);
+                deciding_label = Some(label);
             }
         }
-        let Some(label) = source else { return Ok(self.unstated_outcome(function, has_returned)) };
+        let Some(label) = deciding_label else { return Ok(self.unstated_outcome(function, has_returned)) };
         match outcome {
             Meaning::Ok if label.field.role == Some(Role::Outcome) => {
                 self.habits.success_fields[function as usize].get_or_insert(label.field);
@@ -213,14 +224,16 @@ impl RecordReader {
     /// this one may have failed, because Go omits fields that are false.
     fn unstated_outcome(&mut self, function: Function, has_returned: bool) -> Meaning {
         let Some(field) = self.habits.success_fields[function as usize] else { return Meaning::Return };
-        self.words.chosen("").or(self.words.chosen(ANY)).unwrap_or_else(|| {
-            if has_returned {
-                self.doubt_word(field, "", EventKind::Info);
-            }
-            Meaning::Error
-        })
+        if let Some(chosen) = self.words.chosen("").or(self.words.chosen(ANY)) {
+            return chosen;
+        }
+        if has_returned {
+            self.doubt_word(field, "", EventKind::Info);
+        }
+        Meaning::Error
     }
 
+    /// Notes what else a label that was read as a refusal may mean.
     fn doubt_refusal(&mut self, record: &Record<'_>, label: &Part<'_>, function: Function) {
         // A compare-and-set that reports the value that it found has certainly been answered.
         if function == Function::CompareAndSet
@@ -229,14 +242,11 @@ impl RecordReader {
         {
             return;
         }
-        let has_no_error = record
-            .labels
-            .iter()
-            .all(|other| other.field.role != Some(Role::Error) || !other.data.is_filled());
+        let has_error =
+            record.labels.iter().any(|other| other.field.role == Some(Role::Error) && other.data.is_filled());
         if function != Function::Read {
             self.doubt_word(label.field, &label.data.word(), EventKind::Fail);
-        } else if has_no_error && label.data.to_flag() == Some(false) && !self.names.is_chosen(Role::Outcome)
-        {
+        } else if !has_error && label.data.to_flag() == Some(false) && !self.names.is_chosen(Role::Outcome) {
             self.doubt(Doubt::Found(self.names.name(label.field).to_owned()));
         }
         if function == Function::CompareAndSet && !self.has_failed_cas_compared {
@@ -246,13 +256,13 @@ impl RecordReader {
 
     /// Notes that a word was interpreted as an outcome, although it may mean a different one.
     pub(super) fn doubt_word(&mut self, field: Field, word: &str, taken: EventKind) {
-        let doubt = |word: &str| Doubt::Word {
+        let about = |word: &str| Doubt::Word {
             field: self.names.name(field).to_owned(),
             word: word.to_owned(),
             taken,
         };
-        let has_room = self.doubts.len() < DOUBTS_MAX || self.doubts.contains(&doubt(word));
-        self.doubt(doubt(if has_room { word } else { ANY }));
+        let has_room = self.doubts.len() < DOUBTS_MAX || self.doubts.contains(&about(word));
+        self.doubt(about(if has_room { word } else { ANY }));
     }
 
     pub(super) fn doubt(&mut self, doubt: Doubt) {

@@ -58,7 +58,8 @@ impl<'a> Record<'a> {
     /// Adds a part. If two parts have the same role, the one with the lower rank stays, and `names` notes the
     /// other as ignored.
     pub(in crate::formats) fn add(&mut self, field: Field, data: Data<'a>, at: u32, names: &mut Names) {
-        let mut part = Part { data, at, field };
+        let part = Part { data, at, field };
+        // Merge the seconds and the fraction of a time, whichever comes first.
         if let Some(other) = field.role.and_then(|role| self.slot(role).as_mut())
             && let Some(time) = other.with_fraction(&part, names).or_else(|| part.with_fraction(other, names))
         {
@@ -73,50 +74,51 @@ impl<'a> Record<'a> {
             }
         }
         match field.role {
-            Some(Role::Ignored) => return,
+            Some(Role::Ignored) => {}
             Some(role) if role.is_label() => {
                 self.labels.retain(|other| other.field != field);
                 self.labels.push(part);
-                return;
             }
-            Some(role) => match &mut self.parts[role as usize] {
-                Some(other) if field == other.field => {
-                    *other = part;
-                    return;
-                }
-                Some(other) if field.rank < other.field.rank || names.is_namesake(field, other.field) => {
-                    std::mem::swap(other, &mut part)
-                }
-                Some(_) if role == Role::Key && names.is_chosen(role) => {
-                    names.note_use(field, Some(role));
-                    self.further_keys.retain(|other| other.field != field);
-                    self.further_keys.push(part);
-                    return;
-                }
-                Some(_) => {}
-                free => {
-                    *free = Some(part);
-                    return;
-                }
-            },
-            None => {
-                if let Some(subject) = part.subject_of_unit(names) {
-                    match Unit::of_name(&part.data.word()) {
-                        Some(_) => names.note_use(field, Some(subject)),
-                        None => names.ignore(field, &part.data),
-                    }
-                    self.units.push((subject, part));
-                    return;
-                }
-            }
+            Some(role) => self.add_with_role(part, role, names),
+            None => self.add_without_role(part, names),
         }
-        names.ignore(part.field, &part.data);
+    }
+
+    fn add_with_role(&mut self, part: Part<'a>, role: Role, names: &mut Names) {
+        let field = part.field;
+        match &mut self.parts[role as usize] {
+            Some(other) if field == other.field => *other = part,
+            Some(other) if field.rank < other.field.rank || names.is_namesake(field, other.field) => {
+                let replaced = std::mem::replace(other, part);
+                names.ignore(replaced.field, &replaced.data);
+            }
+            Some(_) if role == Role::Key && names.is_chosen(role) => {
+                names.note_use(field, Some(role));
+                self.further_keys.retain(|other| other.field != field);
+                self.further_keys.push(part);
+            }
+            Some(_) => names.ignore(field, &part.data),
+            free => *free = Some(part),
+        }
+    }
+
+    /// Keeps a part without a role only if it states a unit.
+    fn add_without_role(&mut self, part: Part<'a>, names: &mut Names) {
+        let Some(subject) = part.subject_of_unit(names) else {
+            names.ignore(part.field, &part.data);
+            return;
+        };
+        match Unit::of_name(&part.data.word()) {
+            Some(_) => names.note_use(part.field, Some(subject)),
+            None => names.ignore(part.field, &part.data),
+        }
+        self.units.push((subject, part));
     }
 
     /// The part that states the unit of this field.
     pub(super) fn unit(&self, field: Field) -> Option<&Part<'a>> {
-        let of = |wanted| self.units.iter().find(|(role, _)| *role == wanted).map(|(_, part)| part);
-        of(field.role?).or(of(Role::Time))
+        let unit_of = |wanted| self.units.iter().find(|(role, _)| *role == wanted).map(|(_, part)| part);
+        unit_of(field.role?).or(unit_of(Role::Time))
     }
 
     pub(super) fn part(&self, role: Role) -> Option<&Part<'a>> {
@@ -190,10 +192,9 @@ impl<'a> Record<'a> {
     pub(super) fn ignore_inside_answer(&self, names: &mut Names) {
         let Some(part) = self.part(self.either(Role::Output, Role::Value)) else { return };
         let fields = part.data.fields().into_iter().flatten();
-        for (name, data) in
-            fields.filter(|(_, data)| self.has(Role::Output) || matches!(data, Data::Boolean(_)))
-        {
-            if let Some(field) = names.observe_unused(part.field, name) {
+        for (name, data) in fields {
+            let counts = self.has(Role::Output) || matches!(data, Data::Boolean(_));
+            if counts && let Some(field) = names.observe_unused(part.field, name) {
                 names.ignore(field, data);
             }
         }
@@ -208,7 +209,9 @@ impl<'a> Record<'a> {
             }
         }
         for Part { field, .. } in &self.labels {
-            names.note_use(*field, field.role.filter(|role| role.is_label()).or(Some(Role::Outcome)));
+            // A label may also come from another role, such as an output that says `ok`.
+            let role = field.role.filter(|role| role.is_label()).unwrap_or(Role::Outcome);
+            names.note_use(*field, Some(role));
         }
     }
 
@@ -223,6 +226,7 @@ impl<'a> Record<'a> {
         for (name, data) in data.fields().into_iter().flatten() {
             let mut field = names.observe_unpacked(map, name);
             match field.role {
+                // `add` has already added this field.
                 role if names.is_chosen_by_path(field) && role != Some(outer) => continue,
                 Some(Role::Value) if names.holds_chosen(names.name(map), outer) => field.role = None,
                 Some(Role::Value) => field.role = Some(value),

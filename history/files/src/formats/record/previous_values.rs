@@ -51,7 +51,7 @@ impl RecordReader {
     ) -> Option<&'r Part<'a>> {
         let filled =
             |role| record.part(role).filter(|part| part.data.is_filled() && !part.data.is_placeholder());
-        let output = || filled(Role::Output).filter(|_| !is_echo(record));
+        let output = || if is_echo(record) { None } else { filled(Role::Output) };
         let other_than_code = || {
             output().filter(|output| match output.data {
                 // Flags and HTTP statuses only say whether the update succeeded.
@@ -77,13 +77,14 @@ impl RecordReader {
                 let is_denied =
                     record.get(Role::Swapped).and_then(|swapped| self.words.flag(swapped)) == Some(false);
                 let has_failed =
-                    matches!(meaning, Meaning::Refused | Meaning::Fail) || has_succeeded && is_denied;
+                    matches!(meaning, Meaning::Refused | Meaning::Fail) || (has_succeeded && is_denied);
+                if !has_failed {
+                    return None;
+                }
                 let is_argument = |output: &&Part<'_>| {
                     [Role::Expected, Role::New].iter().any(|role| record.get(*role) == Some(&output.data))
                 };
-                output().filter(|output| {
-                    has_failed && !is_argument(output) && !matches!(output.data, Data::Boolean(_))
-                })
+                output().filter(|output| !is_argument(output) && !matches!(output.data, Data::Boolean(_)))
             }
             _ => None,
         }

@@ -38,15 +38,21 @@ impl RecordReader {
         for outer in [Role::Function, Role::Command, Role::Input, Role::Value] {
             let is_named = outer != Role::Function && record.has(Role::Function);
             let names = &mut self.names;
-            if (!is_named && record.has_inside(outer, &NAMING, names))
-                || ((outer == Role::Input || !is_named) && record.has_inside(outer, &CONTENT, names))
-            {
-                record.unpack(outer, if outer == Role::Value { outer } else { Role::Input }, names);
+            let holds_request = if is_named {
+                // Once the operation has its name, only the input may still be a map around the argument.
+                outer == Role::Input && record.has_inside(outer, &CONTENT, names)
+            } else {
+                record.has_inside(outer, &NAMING, names) || record.has_inside(outer, &CONTENT, names)
+            };
+            if holds_request {
+                let role_of_value = if outer == Role::Value { Role::Value } else { Role::Input };
+                record.unpack(outer, role_of_value, names);
                 self.find_name_in_labels(record);
             }
         }
     }
 
+    /// Removes a `type` that names an operation from the labels, and uses it as the name unless there is one.
     fn find_name_in_labels(&self, record: &mut Record<'_>) {
         let is_name = |word: &str| EventKind::of_name(word).is_none() && self.words.function(word).is_some();
         let position = record.labels.iter().position(|label| {
@@ -79,6 +85,7 @@ impl RecordReader {
             Role::Unknown,
             Role::Swapped,
         ];
+        // If nothing else can hold the answer of a read, the field `read` does.
         if is_read(function) && !record.has(Role::Output) && !record.has(Role::Value) {
             *record.slot(Role::Output) = record.slot(Role::ReadMode).take();
         }
@@ -187,28 +194,35 @@ impl RecordReader {
     /// Finds the outcome of an operation whose labels say nothing. A status code in its output may mean that
     /// it was refused, and so may an empty output if other operations are confirmed there.
     pub(super) fn outcome_by_output(&mut self, record: &Record<'_>, function: Function) -> Meaning {
-        if !is_write(function) && !matches!(function, Function::CompareAndSet | Function::Acquire)
-            || is_echo(record)
-            || (function.answers_with_flag() && self.words.chosen_flag(&record.word(Role::Output)).is_some())
-        {
+        let may_be_refused =
+            is_write(function) || matches!(function, Function::CompareAndSet | Function::Acquire);
+        if !may_be_refused || is_echo(record) {
+            return Meaning::Return;
+        }
+        let word = record.word(Role::Output);
+        let is_answer = function.answers_with_flag() && self.words.chosen_flag(&word).is_some();
+        if is_answer {
             return Meaning::Return;
         }
         let confirming = &mut self.habits.confirming_outputs[function as usize];
-        let word = record.word(Role::Output);
         let doubted = match record.part(Role::Output).map(|output| (output.field, word.parse::<i64>())) {
+            // A count of 1, or an HTTP success.
             Some((field, Ok(1 | 200 | 201 | 204))) => {
                 confirming.get_or_insert(field);
                 None
             }
             Some((field, Ok(..0))) => Some(field),
+            // A count of 0, or an HTTP error.
             Some((_, Ok(0 | 400..600))) => *confirming,
-            _ => confirming.filter(|_| word.is_empty()),
+            _ if word.is_empty() => *confirming,
+            _ => None,
         };
         let Some(field) = doubted else { return Meaning::Return };
-        self.words.chosen(&word).or(self.words.chosen(ANY)).unwrap_or_else(|| {
-            self.doubt_word(field, &word, EventKind::Ok);
-            Meaning::Return
-        })
+        if let Some(chosen) = self.words.chosen(&word).or(self.words.chosen(ANY)) {
+            return chosen;
+        }
+        self.doubt_word(field, &word, EventKind::Ok);
+        Meaning::Return
     }
 
     /// Takes the argument of an operation out of the record.
@@ -217,9 +231,9 @@ impl RecordReader {
             return record.take_json(Role::Command);
         }
         let (argument, role) = self.take_argument(record, function);
-        let is_needed =
+        let remembers_written =
             self.is_learning || self.names.has_seen(Role::Output) || self.names.has_seen(Role::Expected);
-        if is_needed
+        if remembers_written
             && (is_write(function) || function == Function::CompareAndSet)
             && let Some(argument) = &argument
         {
@@ -233,6 +247,7 @@ impl RecordReader {
             Some(true) => [Role::Input, Role::Value, Role::New],
             _ => [Role::Value, Role::Input, Role::New],
         };
+        // Prefer a real value to a placeholder, and that to an empty field.
         let filled = roles.into_iter().filter(|role| record.is_filled(*role));
         let filled = filled.min_by_key(|role| record.get(*role).is_some_and(Data::is_placeholder));
         let role = filled.or(roles.into_iter().find(|role| record.has(*role))).unwrap_or(Role::Value);
@@ -256,7 +271,7 @@ impl RecordReader {
 
     /// The answer of an operation that took effect.
     pub(super) fn answer<'a>(&mut self, record: &mut Record<'a>, function: Function) -> Content<'a> {
-        let is_whole = self.has_whole_operations == Some(true);
+        let is_whole_operation = self.has_whole_operations == Some(true);
         let found = record.get(Role::Found).and_then(Data::to_flag);
         let output = record.get(Role::Output);
         let is_in_output = match function {
@@ -280,31 +295,33 @@ impl RecordReader {
                         || (value.is_other_text_than_ok() && self.written.lacks(&value.word()))
                 };
                 return match record.get(Role::Value) {
-                    Some(value) if !is_whole && is_answer(value) => (Some(value.clone()), Role::Value),
+                    Some(value) if !is_whole_operation && is_answer(value) => {
+                        (Some(value.clone()), Role::Value)
+                    }
                     _ => (None, Role::Output),
                 };
             }
             _ if is_read(function) => return self.answer_of_read(record),
             // These have both an argument and an answer, so one field cannot hold both.
             Function::HashGet | Function::Contains => {
-                output.is_some() || (is_whole && !record.has(Role::Input))
+                output.is_some() || (is_whole_operation && !record.has(Role::Input))
             }
             _ if !record.has(Role::Value) => true,
             Function::Transaction => output.is_some_and(Data::is_transaction),
-            _ if is_whole => output.is_some(),
+            _ if is_whole_operation => output.is_some(),
             Function::CompareAndSet | Function::Acquire | Function::Release => {
                 output.is_some_and(|output| *output != Data::Nil)
             }
             _ => matches!(output, Some(Data::Boolean(_))),
         };
         let role = if is_in_output { Role::Output } else { Role::Value };
-        let answer = if is_whole { record.get(role).cloned() } else { record.take(role) };
+        let answer = if is_whole_operation { record.get(role).cloned() } else { record.take(role) };
         (self.with_pair(answer, function), role)
     }
 
     fn answer_of_read<'a>(&mut self, record: &mut Record<'a>) -> Content<'a> {
         let habits = &mut self.habits;
-        let is_whole = self.has_whole_operations == Some(true);
+        let is_whole_operation = self.has_whole_operations == Some(true);
         let has_answer = |role, other| {
             let is_unused = record.get(role).is_some_and(Data::is_placeholder) && record.is_filled(other);
             record.is_filled(role) && !is_unused
@@ -315,18 +332,20 @@ impl RecordReader {
             _ if self.names.is_chosen(Role::Output) && self.names.has_seen(Role::Output) => Role::Output,
             (true, false) => Role::Value,
             (false, true) => Role::Output,
-            _ if is_whole || record.get(Role::Value) == Some(&Data::Nil) => {
+            _ if is_whole_operation || record.get(Role::Value) == Some(&Data::Nil) => {
                 record.either(Role::Output, Role::Value)
             }
             _ => record.either(Role::Value, Role::Output),
         };
         let other = if role == Role::Value { Role::Output } else { Role::Value };
         // Many programs leave out a field that is empty.
-        let may_be_omitted = self.format != Format::Csv
-            && (habits.answers_in_value
-                || habits.answers_in_output
-                || (self.names.has_seen(Role::Found) && !record.has(Role::Found)))
-            && (is_whole || habits.packs_answers || record.has(other) || self.names.has_seen(Role::Found));
+        let file_has_found = self.names.has_seen(Role::Found);
+        let shows_omissions = habits.answers_in_value
+            || habits.answers_in_output
+            || (file_has_found && !record.has(Role::Found));
+        let has_optional_fields =
+            is_whole_operation || habits.packs_answers || record.has(other) || file_has_found;
+        let may_be_omitted = self.format != Format::Csv && shows_omissions && has_optional_fields;
         if let Some(part) = record.part(other)
             && has_answer(other, role)
             && record.get(role) != Some(&part.data)
@@ -334,9 +353,13 @@ impl RecordReader {
         {
             self.doubt(Doubt::Answer { field: self.names.name(part.field).to_owned(), role: other });
         }
-        let zero = record.get(other).filter(|zero| **zero == Data::Integer(0)).cloned();
-        let answer = if is_whole { record.get(role).cloned() } else { record.take(role) };
-        (answer.or_else(|| may_be_omitted.then(|| zero.unwrap_or(Data::Nil))), role)
+        let is_other_zero = record.get(other) == Some(&Data::Integer(0));
+        let answer = if is_whole_operation { record.get(role).cloned() } else { record.take(role) };
+        if answer.is_none() && may_be_omitted {
+            let omitted = if is_other_zero { Data::Integer(0) } else { Data::Nil };
+            return (Some(omitted), role);
+        }
+        (answer, role)
     }
 
     /// In a table, splits a cell that holds both values of a compare-and-set or an `hset`.

@@ -17,15 +17,23 @@ pub(super) trait Reason: Copy {
     fn text(self, before: &str, after: &str, label: &mut Label<'_>) -> String;
 }
 
-/// Each transaction of a cycle, with the reason why it comes before the next. `None` means that it ended
-/// before the next began.
-pub(super) type Cycle<R> = Vec<(u32, Option<R>)>;
+/// A transaction of a cycle.
+struct Member<R> {
+    transaction: u32,
+    /// Why it comes before the next one. `None` means that it ended before the next began.
+    edge: Option<R>,
+}
+
+#[derive(Clone, Copy)]
+struct Times {
+    call: u64,
+    end: u64,
+}
 
 /// The dependencies between transactions. Real-time dependencies are not stored, because the times imply
 /// them.
 pub(super) struct Graph<R> {
-    /// The call and the end of each transaction.
-    times: Vec<(u64, u64)>,
+    times: Vec<Times>,
     /// The transactions that certainly took effect, sorted by end.
     pub(super) by_end: Vec<u32>,
     /// For each transaction, the transactions that must come before it. All of these took effect.
@@ -42,7 +50,10 @@ impl<R: Reason> Graph<R> {
         let mut by_end: Vec<u32> =
             (0..count as u32).filter(|number| transactions[*number as usize].is_required).collect();
         by_end.sort_by_cached_key(|number| transactions[*number as usize].end);
-        let times = transactions.iter().map(|transaction| (transaction.call, transaction.end)).collect();
+        let times = transactions
+            .iter()
+            .map(|transaction| Times { call: transaction.call, end: transaction.end })
+            .collect();
         Self {
             times,
             by_end,
@@ -53,20 +64,21 @@ impl<R: Reason> Graph<R> {
     }
 
     pub(super) fn call(&self, transaction: u32) -> u64 {
-        self.times[transaction as usize].0
+        self.times[transaction as usize].call
     }
 
     pub(super) fn end(&self, transaction: u32) -> u64 {
-        self.times[transaction as usize].1
+        self.times[transaction as usize].end
     }
 
+    /// Adds a dependency, unless the times already imply it.
     pub(super) fn add(&mut self, before: u32, after: u32, reason: R) {
         if before != after && self.call(after) <= self.end(before) {
             self.earlier[after as usize].push((before, reason));
         }
     }
 
-    /// Notes an impossible answer of the first of these transactions.
+    /// Notes an impossible answer of the first of these transactions, if it is the earliest so far.
     pub(super) fn add_anomaly(&mut self, transactions: &[u32], reason: String) {
         if self.anomaly.as_ref().is_none_or(|known| self.end(transactions[0]) < self.end(known.operations[0]))
         {
@@ -89,9 +101,11 @@ impl<R: Reason> Graph<R> {
             while let Some((current, tried)) = path.last_mut() {
                 // All transactions that ended before the root are ordered, so only the root can close a cycle
                 // through real time.
-                let by_time = (self.end(root) < self.call(*current)).then_some(root);
-                let before =
-                    by_time.or(self.earlier[*current as usize].get(*tried).map(|(before, _)| *before));
+                let before = if self.end(root) < self.call(*current) {
+                    Some(root)
+                } else {
+                    self.earlier[*current as usize].get(*tried).map(|(before, _)| *before)
+                };
                 *tried += 1;
                 match before {
                     None => {
@@ -114,7 +128,8 @@ impl<R: Reason> Graph<R> {
     }
 
     /// Finds the shortest cycle through `start`. `by_end` lists the transactions that are not ordered.
-    fn cycle_through(&self, start: u32, mut by_end: &[u32]) -> Option<Cycle<R>> {
+    fn cycle_through(&self, start: u32, mut by_end: &[u32]) -> Option<Vec<Member<R>>> {
+        // Search backwards, breadth first. `next` has the first step from each transaction towards `start`.
         let mut next = FxHashMap::default();
         let mut queue = VecDeque::from([start]);
         while !next.contains_key(&start) {
@@ -124,17 +139,22 @@ impl<R: Reason> Graph<R> {
             by_end = rest;
             let edges = self.earlier[after as usize].iter().map(|(before, reason)| (*before, Some(*reason)));
             for (before, reason) in edges.chain(ended.iter().map(|before| (*before, None))) {
-                if !self.is_ordered[before as usize] {
-                    next.entry(before).or_insert_with(|| {
-                        queue.push_back(before);
-                        (after, reason)
-                    });
+                if !self.is_ordered[before as usize] && !next.contains_key(&before) {
+                    next.insert(before, (after, reason));
+                    queue.push_back(before);
                 }
             }
         }
-        let members =
-            std::iter::successors(Some(start), |member| Some(next[member].0).filter(|after| *after != start));
-        Some(members.map(|member| (member, next[&member].1)).collect())
+        let mut cycle = Vec::new();
+        let mut transaction = start;
+        loop {
+            let (after, edge) = next[&transaction];
+            cycle.push(Member { transaction, edge });
+            if after == start {
+                return Some(cycle);
+            }
+            transaction = after;
+        }
     }
 
     /// Finds the earliest contradiction. `shortcut` supplies dependencies between two transactions that were
@@ -151,26 +171,31 @@ impl<R: Reason> Graph<R> {
         }
         let by_end: Vec<u32> =
             self.by_end.iter().copied().filter(|other| !self.is_ordered[*other as usize]).collect();
-        let known_end = |member: u32| Some(self.end(member)).filter(|end| *end != u64::MAX);
         let cycles = members.iter().filter_map(|start| self.cycle_through(*start, &by_end));
-        let explained = cycles.map(|mut cycle| {
-            // The contradiction may be completed by a read outside the cycle, which only shows the order of
-            // two writes.
-            let involved = explained(&cycle, cycle[0].0).operations;
-            let last = involved.into_iter().max_by_key(|member| known_end(*member)).unwrap_or(cycle[0].0);
-            let place = cycle.iter().position(|(member, _)| *member == last);
-            cycle.rotate_left(place.unwrap_or(0));
-            explained(&cycle, last)
-        });
-        let best = explained.min_by_key(|found| (found.operations.len(), self.end(found.operations[0])));
+        let best = cycles
+            .map(|cycle| self.explain_from_last(cycle))
+            .min_by_key(|found| (found.operations.len(), self.end(found.operations[0])));
         let times = self.times;
-        self.anomaly.into_iter().chain(best).min_by_key(|found| times[found.operations[0] as usize].1)
+        self.anomaly.into_iter().chain(best).min_by_key(|found| times[found.operations[0] as usize].end)
+    }
+
+    /// Describes a cycle, and blames the involved transaction that ended last.
+    fn explain_from_last(&self, mut cycle: Vec<Member<R>>) -> Contradiction {
+        let known_end = |transaction: u32| Some(self.end(transaction)).filter(|end| *end != u64::MAX);
+        let first = cycle[0].transaction;
+        // Describe it once only to learn who is involved. That may include a read outside the cycle, which shows
+        // the order of two writes.
+        let involved = explained(&cycle, first).operations;
+        let last = involved.into_iter().max_by_key(|transaction| known_end(*transaction)).unwrap_or(first);
+        let place = cycle.iter().position(|member| member.transaction == last);
+        cycle.rotate_left(place.unwrap_or(0));
+        explained(&cycle, last)
     }
 }
 
 /// Describes a cycle. `last` is the transaction whose answer completed the contradiction.
-fn explained<R: Reason>(cycle: &Cycle<R>, last: u32) -> Contradiction {
-    let others = cycle.iter().map(|(member, _)| *member).filter(|member| *member != last);
+fn explained<R: Reason>(cycle: &[Member<R>], last: u32) -> Contradiction {
+    let others = cycle.iter().map(|member| member.transaction).filter(|other| *other != last);
     let mut operations: Vec<u32> = [last].into_iter().chain(others).collect();
     let mut label = |transaction: u32| {
         let place = operations.iter().position(|known| *known == transaction).unwrap_or_else(|| {
@@ -179,12 +204,12 @@ fn explained<R: Reason>(cycle: &Cycle<R>, last: u32) -> Contradiction {
         });
         format!("T{}", place + 1)
     };
-    let part = if cycle[0].0 == last { " in" } else { ", and shows" };
+    let part = if cycle[0].transaction == last { " in" } else { ", and shows" };
     let mut reason = format!("it is T1{part} a cycle of {} transactions.", cycle.len());
     let mut reasons = Vec::new();
-    for (place, (member, edge)) in cycle.iter().enumerate() {
-        let before = label(*member);
-        let after = label(cycle[(place + 1) % cycle.len()].0);
+    for (place, Member { transaction, edge }) in cycle.iter().enumerate() {
+        let before = label(*transaction);
+        let after = label(cycle[(place + 1) % cycle.len()].transaction);
         let why = match edge {
             Some(edge) => edge.text(&before, &after, &mut label),
             None => format!("{before} ended before {after} began"),
@@ -192,8 +217,11 @@ fn explained<R: Reason>(cycle: &Cycle<R>, last: u32) -> Contradiction {
         reason += &format!("\n{before} must come before {after}: {why}.");
         reasons.push(why);
     }
-    let step = |((member, _), reason): (&(u32, Option<R>), String)| {
-        let operation = operations.iter().position(|known| known == member).expect("each member has a label");
+    let step = |(member, reason): (&Member<R>, String)| {
+        let operation = operations
+            .iter()
+            .position(|known| *known == member.transaction)
+            .expect("each member has a label");
         CycleStep { label: operation + 1, operation, reason }
     };
     let cycle = cycle.iter().zip(reasons).map(step).collect();

@@ -121,6 +121,7 @@ pub(in crate::report) fn among_lists(transactions: &[Transaction<'_>]) -> Option
     for (name, list) in &mut lists {
         unseen_by_list.push(list.add_seen(name, &mut graph, &mut has_effect));
     }
+    // An append that took effect, but that no read has seen, comes after all reads of its list.
     for ((name, list), mut unseen) in lists.iter().zip(unseen_by_list) {
         unseen.retain(|append| has_effect[append.writer as usize]);
         unseen.sort_by_cached_key(|append| graph.end(append.writer));
@@ -130,7 +131,7 @@ pub(in crate::report) fn among_lists(transactions: &[Transaction<'_>]) -> Option
             }
         }
     }
-    // Finds an append by `writer` that `reader` has seen, or one that it has missed.
+    // Finds an append by `writer` that `reader` has seen if `is_seen`, or else one that it has missed.
     let find_append = |writer: u32, reader: u32, is_seen: bool| {
         transactions[writer as usize].command.iter().find_map(|access| {
             let ListAccess::Append(list, element) = access else { return None };
@@ -186,6 +187,7 @@ impl<'a> List<'a> {
         for place in 0..longest.len() {
             has_effect[writer(place) as usize] = true;
         }
+        // A read comes after the last foreign append that it saw, and before the first append that it missed.
         for &Read { reader, elements, .. } in &self.reads {
             if let Some(last) = (0..elements.len()).rfind(|place| writer(*place) != reader) {
                 graph.add(writer(last), reader, Dependency::Seen { list, element: &elements[last] });
@@ -210,13 +212,13 @@ impl<'a> List<'a> {
     ) -> Result<(), ImpossibleRead> {
         let Read { reader, elements, earlier_appends } = read;
         for (place, element) in elements.iter().enumerate() {
-            let wrong = |witness, why: &str| {
+            let impossible = |witness, why: &str| {
                 Err(ImpossibleRead { witness, reason: format!("with {}{why}", shown(element)) })
             };
             if let Some(known) = seen.get(place) {
                 let expected = self.appends[known.append].element;
                 if expected != element {
-                    return wrong(
+                    return impossible(
                         Some(known.first_reader),
                         &format!(" where another read has {}", shown(expected)),
                     );
@@ -225,9 +227,11 @@ impl<'a> List<'a> {
                 let append = match unseen.remove(element) {
                     Some(append) => append,
                     None if elements[..place].contains(element) => {
-                        return wrong(None, " twice, which is appended only once");
+                        return impossible(None, " twice, which is appended only once");
                     }
-                    None => return wrong(None, ", which no transaction appended, or only one that failed"),
+                    None => {
+                        return impossible(None, ", which no transaction appended, or only one that failed");
+                    }
                 };
                 seen.push(SeenElement { append, first_reader: reader });
                 let writer = self.appends[append].writer;
@@ -236,7 +240,7 @@ impl<'a> List<'a> {
                     && unseen.contains_key(previous.element)
                 {
                     let skipped = shown(previous.element);
-                    return wrong(
+                    return impossible(
                         Some(writer),
                         &format!(", but not after {skipped}, which the same transaction appended first"),
                     );
@@ -244,7 +248,7 @@ impl<'a> List<'a> {
             }
             let append = seen[place].append;
             if self.appends[append].writer == reader && earlier_appends as usize <= append {
-                return wrong(None, " before it appended that");
+                return impossible(None, " before it appended that");
             }
         }
         match self.appends[..earlier_appends as usize].last() {

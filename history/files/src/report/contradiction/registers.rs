@@ -94,6 +94,15 @@ struct Version<'a> {
     readers: Vec<u32>,
 }
 
+/// Shows that the version of `writer` existed by `time`. That is the end of `witness`, the first transaction to end
+/// that read or wrote it.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Proof {
+    time: u64,
+    witness: u32,
+    writer: u32,
+}
+
 #[derive(Default)]
 struct Register<'a> {
     /// The versions, sorted by the call of their writer.
@@ -115,6 +124,7 @@ pub(in crate::report) fn among_registers<'a>(
         for access in transaction.command {
             let Access::Write(name, value) = access else { continue };
             let Register { versions, by_value, .. } = registers.entry(name).or_default();
+            // Only a transaction's last write to a register leaves a version.
             versions.pop_if(|last| last.writer == writer);
             let version = (value != initial).then_some(versions.len());
             let known = by_value.entry(value).or_insert(version);
@@ -153,13 +163,13 @@ fn add_reads<'a>(
 ) -> Vec<u32> {
     let mut answers = transaction.answer.into_iter().flatten();
     // The value that the transaction last read from or wrote to each register.
-    let mut own = FxHashMap::default();
+    let mut last_values = FxHashMap::default();
     let mut sources = Vec::new();
     for access in transaction.command {
         let name = match access {
             Access::Read(name) => name,
             Access::Write(name, value) => {
-                own.insert(name, value);
+                last_values.insert(name, value);
                 continue;
             }
         };
@@ -171,10 +181,13 @@ fn add_reads<'a>(
             );
         };
         let register = registers.entry(name).or_default();
-        match (own.insert(name, value), register.by_value.get(value)) {
+        let previous = last_values.insert(name, value);
+        let source = register.by_value.get(value);
+        match (previous, source) {
             (Some(known), _) if known != value => {
                 report(&[reader], &format!(" after it had {} there", shown(known)))
             }
+            // The read only repeats what the transaction knew, or the value has several possible sources.
             (Some(_), _) | (None, Some(None)) => {}
             (None, None) if value == initial => register.initial_readers.push(reader),
             (None, None) => report(&[reader], ", which no transaction wrote, or only one that failed"),
@@ -197,13 +210,13 @@ fn add_reads<'a>(
 impl<'a> Register<'a> {
     /// Adds the order of versions that follows from which transaction read from which.
     fn add_by_reads(&self, register: &'a Value, sources: &[Vec<u32>], graph: &mut Graph<Dependency<'a>>) {
-        let versions_before = |transaction: u32| {
+        let versions_of_sources = |transaction: u32| {
             let find =
                 |writer: &u32| self.versions.binary_search_by_key(writer, |version| version.writer).ok();
             sources[transaction as usize].iter().filter_map(find).map(|place| &self.versions[place])
         };
         for version in &self.versions {
-            for Version { writer, value, readers } in versions_before(version.writer) {
+            for Version { writer, value, readers } in versions_of_sources(version.writer) {
                 let dependency = Dependency { register, value, kind: Kind::OverwrittenByReader(*writer) };
                 for reader in readers.iter().rev().take(NEIGHBOURS_MAX) {
                     graph.add(*reader, version.writer, dependency);
@@ -212,7 +225,7 @@ impl<'a> Register<'a> {
             for reader in &version.readers {
                 let dependency =
                     Dependency { register, value: version.value, kind: Kind::Preferred(*reader) };
-                for other in versions_before(*reader) {
+                for other in versions_of_sources(*reader) {
                     graph.add(other.writer, version.writer, dependency);
                 }
             }
@@ -221,16 +234,14 @@ impl<'a> Register<'a> {
 
     /// Adds the order of versions that follows from real time.
     fn add_by_times(&self, register: &'a Value, initial: &'a Value, graph: &mut Graph<Dependency<'a>>) {
-        // A version's witness is the first transaction to end that read or wrote it. By then, the version
-        // certainly existed.
-        let proof = |version: &Version<'_>| {
+        let proof_of = |version: &Version<'_>| {
             let witness = match version.readers.first() {
                 Some(&reader) if graph.end(reader) < graph.end(version.writer) => reader,
                 _ => version.writer,
             };
-            (graph.end(witness), witness, version.writer)
+            Proof { time: graph.end(witness), witness, writer: version.writer }
         };
-        let proofs: Vec<_> = self.versions.iter().map(proof).collect();
+        let proofs: Vec<_> = self.versions.iter().map(proof_of).collect();
         let mut by_time = proofs.clone();
         by_time.sort_unstable();
         add_overwrites(
@@ -239,32 +250,29 @@ impl<'a> Register<'a> {
             Dependency { register, value: initial, kind: Kind::Initial },
             graph,
         );
-        for (Version { writer, value, readers }, (time, witness, _)) in self.versions.iter().zip(proofs) {
-            let Some(last) = readers.iter().copied().max_by_key(|reader| graph.call(*reader)) else {
+        for (Version { writer, value, readers }, proof) in self.versions.iter().zip(proofs) {
+            let Some(last_reader) = readers.iter().copied().max_by_key(|reader| graph.call(*reader)) else {
                 continue;
             };
-            // A read that ended before the write began is a cycle of its own.
-            let time = time.max(graph.call(*writer));
-            let later =
-                &self.versions[self.versions.partition_point(|other| graph.call(other.writer) <= time)..];
+            // Don't go back before the write began: a read that ended by then is a cycle of its own.
+            let existed_by = proof.time.max(graph.call(*writer));
+
+            // The writes that began after this version existed have overwritten it.
+            let first_later = self.versions.partition_point(|other| graph.call(other.writer) <= existed_by);
+            let kind = Kind::OverwrittenAfter(proof.witness);
             add_overwrites(
                 readers,
-                later,
-                Dependency { register, value, kind: Kind::OverwrittenAfter(witness) },
+                &self.versions[first_later..],
+                Dependency { register, value, kind },
                 graph,
             );
-            let earlier = &by_time[..by_time.partition_point(|(time, ..)| *time < graph.call(last))];
-            for (_, witness, other) in earlier.iter().rev().take(NEIGHBOURS_MAX) {
-                if *other != last && graph.call(*other) <= time {
-                    graph.add(
-                        *other,
-                        *writer,
-                        Dependency {
-                            register,
-                            value,
-                            kind: Kind::Survived { reader: last, witness: *witness },
-                        },
-                    );
+
+            // The other versions that existed before the last read began must be older than this one.
+            let earlier = &by_time[..by_time.partition_point(|other| other.time < graph.call(last_reader))];
+            for other in earlier.iter().rev().take(NEIGHBOURS_MAX) {
+                if other.writer != last_reader && graph.call(other.writer) <= existed_by {
+                    let kind = Kind::Survived { reader: last_reader, witness: other.witness };
+                    graph.add(other.writer, *writer, Dependency { register, value, kind });
                 }
             }
         }

@@ -31,6 +31,7 @@ pub(in crate::report) fn in_counter(
             let last = window
                 .iter()
                 .rposition(|number| *operations[*number as usize].command == CounterCommand::Read)?;
+            // The last read is the one to report, so it goes first.
             window.swap(0, last);
             let reason = "it is within the bounds that Jepsen checks, but no order of the additions around it gives this \
                           answer and the answers of the reads before it";
@@ -46,14 +47,15 @@ pub(in crate::report) fn in_set(
     if operations.len() <= FEW_OPERATIONS {
         return None;
     }
-    let mut first_calls = FxHashMap::default();
+    // When the first addition of each member was called.
+    let mut first_additions = FxHashMap::default();
     // The members that must not be added to `lasting`, because they are removed somewhere or are in it
     // already.
     let mut excluded = FxHashSet::default();
     for operation in operations {
         match operation.command {
             SetCommand::Add(member) => {
-                first_calls.entry(member).or_insert(operation.call);
+                first_additions.entry(member).or_insert(operation.call);
             }
             SetCommand::Remove(member) => {
                 excluded.insert(member);
@@ -81,9 +83,9 @@ pub(in crate::report) fn in_set(
                 format!("it lacks {}, which was {verb} before it began, and is never removed", shown(lost));
             return Some(Contradiction::new([number, *other], reason));
         }
-        if let Some(extra) =
-            members.iter().find(|member| first_calls.get(member).is_none_or(|call| operation.end < *call))
-        {
+        let is_too_early =
+            |member: &Value| first_additions.get(member).is_none_or(|call| operation.end < *call);
+        if let Some(extra) = members.iter().find(|member| is_too_early(member)) {
             let reason = format!(
                 "it contains {}, which no operation added before this read ended, or only one that failed",
                 shown(extra)

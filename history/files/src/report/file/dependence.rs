@@ -68,8 +68,14 @@ pub(super) struct Trials<'a, 'b> {
     given: &'a FileOptions,
     are_times_open: bool,
     readings: usize,
-    /// Sets of guesses that decide the verdict, each with whether that is certain.
-    found: Vec<(Vec<Guess>, bool)>,
+    found: Vec<DecisiveSet>,
+}
+
+/// Guesses whose alternatives together change the verdict.
+struct DecisiveSet {
+    guesses: Vec<Guess>,
+    /// See [`Dependence::is_certain`].
+    is_certain: bool,
 }
 
 impl<'a, 'b> Trials<'a, 'b> {
@@ -87,24 +93,22 @@ impl<'a, 'b> Trials<'a, 'b> {
     pub(super) fn run(mut self) -> Result<(Vec<Dependence>, bool), FileError> {
         let readings_max =
             (OPERATIONS_MAX / self.pass.report.operations.max(1)).clamp(READINGS_MIN, READINGS_MAX);
+        // Each item has the guesses that a reading has changed, and those that remain.
         let mut queue = VecDeque::from([(Vec::new(), guesses(self.pass, self.options, self.are_times_open))]);
         let mut tried: Vec<Vec<Guess>> = Vec::new();
         while self.found.is_empty()
             && self.readings < readings_max
-            && let Some((taken, open)) = queue.pop_front()
+            && let Some((taken, remaining)) = queue.pop_front()
         {
-            let (one_way, others): (Vec<_>, _) = open.into_iter().partition(|guess| guess.is_one_way);
+            let (one_way, others): (Vec<_>, _) = remaining.into_iter().partition(|guess| guess.is_one_way);
             for guess in others {
                 let set = [&taken[..], &[guess]].concat();
-                if tried
-                    .iter()
-                    .any(|other| other.len() == set.len() && set.iter().all(|guess| other.contains(guess)))
-                {
+                if tried.iter().any(|other| is_same_set(&set, other)) {
                     continue;
                 }
                 tried.push(set.clone());
-                if let Some(open) = self.attempt(&set)? {
-                    queue.push_back((set, open));
+                if let Some(remaining) = self.attempt(&set)? {
+                    queue.push_back((set, remaining));
                 }
             }
             self.attempt_together(&taken, one_way)?;
@@ -116,22 +120,24 @@ impl<'a, 'b> Trials<'a, 'b> {
     /// Tries guesses whose alternatives all push towards the other verdict. If they don't reach it together,
     /// no subset of them does.
     fn attempt_together(&mut self, taken: &[Guess], all: Vec<Guess>) -> Result<(), FileError> {
-        if 1 < all.len() && matches!(self.read(&[taken, &all].concat())?, Trial::Same(_)) {
+        if 1 < all.len() && matches!(self.reread(&[taken, &all].concat())?, Trial::Same(_)) {
             return Ok(());
         }
-        let known = self.found.len();
+        // Try each guess alone, and collect those that leave the verdict as it is.
+        let found_before = self.found.len();
         let mut needed = Vec::new();
         for guess in all {
             if self.attempt(&[taken, std::slice::from_ref(&guess)].concat())?.is_some() {
                 needed.push(guess);
             }
         }
-        if known < self.found.len() || needed.len() < 2 {
+        if found_before < self.found.len() || needed.len() < 2 {
             return Ok(());
         }
+        // None decides alone, so drop each guess without which the others still change the verdict.
         for index in (0..needed.len()).rev() {
             let guess = needed.remove(index);
-            if !matches!(self.read(&[taken, &needed].concat())?, Trial::Other { .. }) {
+            if !matches!(self.reread(&[taken, &needed].concat())?, Trial::Other { .. }) {
                 needed.insert(index, guess);
             }
         }
@@ -141,27 +147,32 @@ impl<'a, 'b> Trials<'a, 'b> {
     /// Records a set of guesses if it decides the verdict. If the verdict is unchanged, returns the guesses
     /// that are still open.
     fn attempt(&mut self, set: &[Guess]) -> Result<Option<Vec<Guess>>, FileError> {
-        let is_alternative = |(known, _): &(Vec<Guess>, bool)| {
-            known.iter().map(|guess| &guess.confirmation).eq(set.iter().map(|guess| &guess.confirmation))
+        let has_same_confirmations = |known: &DecisiveSet| {
+            known
+                .guesses
+                .iter()
+                .map(|guess| &guess.confirmation)
+                .eq(set.iter().map(|guess| &guess.confirmation))
         };
         // Reading a word as nil would only explain the same reads as a different initial value does.
         let is_nil_word =
             set.last().is_some_and(|guess| matches!(guess.instead[..], [Choice::Word(ValueMeaning::Nil, _)]));
-        let mut decisive = self.found.iter().flat_map(|(known, _)| known);
+        let mut decisive = self.found.iter().flat_map(|known| &known.guesses);
         let is_explained =
             is_nil_word && decisive.any(|guess| matches!(guess.instead[..], [Choice::Initial(_)]));
-        if is_explained || self.found.iter().any(is_alternative) {
+        if is_explained || self.found.iter().any(has_same_confirmations) {
             return Ok(None);
         }
-        match self.read(set)? {
-            Trial::Same(open) => return Ok(Some(open)),
-            Trial::Other { is_certain } => self.found.push((set.to_vec(), is_certain)),
+        match self.reread(set)? {
+            Trial::Same(remaining) => return Ok(Some(remaining)),
+            Trial::Other { is_certain } => self.found.push(DecisiveSet { guesses: set.to_vec(), is_certain }),
             Trial::Wrong => {}
         }
         Ok(None)
     }
 
-    fn read(&mut self, set: &[Guess]) -> Result<Trial, FileError> {
+    /// Reads and checks the file with the alternatives to these guesses.
+    fn reread(&mut self, set: &[Guess]) -> Result<Trial, FileError> {
         let Some(open) = &mut self.open else { return Ok(Trial::Other { is_certain: false }) };
         self.readings += 1;
         let budget =
@@ -179,26 +190,28 @@ impl<'a, 'b> Trials<'a, 'b> {
             }
             _ => return Ok(Trial::Wrong),
         };
-        let key = choices().find_map(|choice| match choice {
+        let added_key = choices().find_map(|choice| match choice {
             Choice::Column(Role::Key, name) if !self.pass.observed.has_keys => Some(name),
             _ => None,
         });
         // A column with a different value for each operation is more likely its number than its key.
-        let is_unlikely = key.is_some() && !other.survey.repeats_a_key;
+        let is_key_unlikely = added_key.is_some() && !other.survey.repeats_a_key;
         let passes = other.is_linearizable() == Some(true);
-        if is_unlikely && (self.pass.is_linearizable() == Some(true) || !passes) {
+        let makes_it_pass = passes && self.pass.is_linearizable() != Some(true);
+        if is_key_unlikely && !makes_it_pass {
             return Ok(Trial::Wrong);
         }
         if other.is_linearizable() == self.pass.is_linearizable() {
-            let mut open = guesses(&other, &options, self.are_times_open);
-            open.retain(|guess| {
+            let mut remaining = guesses(&other, &options, self.are_times_open);
+            // Leave out the guesses that would repeat or undo one that was just changed.
+            remaining.retain(|guess| {
                 set.iter().all(|taken| guess.instead != taken.instead && guess.instead != taken.confirmation)
             });
-            return Ok(Trial::Same(open));
+            return Ok(Trial::Same(remaining));
         }
         let is_key_unnamed = self.options.reading.columns.iter().all(|(role, _)| *role != Role::Key);
-        match key {
-            Some(name) if passes && !is_unlikely && is_key_unnamed && set.len() == 1 => {
+        match added_key {
+            Some(name) if passes && !is_key_unlikely && is_key_unnamed && set.len() == 1 => {
                 Err(FileError::KeyUnclear(name.clone()))
             }
             _ => Ok(Trial::Other { is_certain: other.is_linearizable().is_some() }),
@@ -215,16 +228,19 @@ impl<'a, 'b> Trials<'a, 'b> {
         for choice in choices {
             choice.apply(&mut options);
         }
-        FinalPass::new(open, true, &options, Detail::Verdict).is_ok_and(|FinalPass { pass, .. }| {
-            0 < pass.observed.answered && pass.is_linearizable() == self.pass.is_linearizable()
-        })
+        let can_be_opened_again = true;
+        FinalPass::new(open, can_be_opened_again, &options, Detail::Verdict).is_ok_and(
+            |FinalPass { pass, .. }| {
+                0 < pass.observed.answered && pass.is_linearizable() == self.pass.is_linearizable()
+            },
+        )
     }
 
     fn dependences(&mut self) -> Vec<Dependence> {
         let flags = |choices: Vec<&Choice>| Vec::from_iter(choices.iter().map(ToString::to_string)).join(" ");
         let mut dependences = Vec::new();
         let mut confirmed = Vec::new();
-        for (set, is_certain) in std::mem::take(&mut self.found) {
+        for DecisiveSet { guesses: set, is_certain } in std::mem::take(&mut self.found) {
             // The later guesses may belong to another reading, and matter only together with the first one.
             let own = &set[0].confirmation;
             // A flag applies to the whole file, so it can also change the meaning of another field.
@@ -243,4 +259,8 @@ impl<'a, 'b> Trials<'a, 'b> {
         }
         dependences
     }
+}
+
+fn is_same_set(one: &[Guess], other: &[Guess]) -> bool {
+    one.len() == other.len() && one.iter().all(|guess| other.contains(guess))
 }

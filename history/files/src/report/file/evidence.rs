@@ -37,7 +37,9 @@ impl Evidence {
 
     #[inline]
     pub(super) fn add(&mut self, event: &mut Event<'_>) {
-        if !(self.shows_state && self.has_values && self.has_other_changes && self.has_order()) {
+        let has_seen_enough =
+            self.shows_state && self.has_values && self.has_other_changes && self.has_order();
+        if !has_seen_enough {
             self.look_at(event);
         }
     }
@@ -121,18 +123,18 @@ impl Evidence {
 
     /// The warning that a pass could not have shown a stale read.
     pub(super) fn weakness(&self) -> Option<String> {
-        let only_value = self.first_write.as_ref().filter(|_| self.repeats_write && !self.has_other_changes);
-        Some(if let Some((_, value)) = only_value {
+        let repeats_one_value = self.repeats_write && !self.has_other_changes;
+        if repeats_one_value && let Some((_, value)) = &self.first_write {
             let value = shortened(&value.to_string(), SHOWN_MAX);
-            format!(
+            return Some(format!(
                 "all writes have the value {value}, so a stale read would pass; write each value only once"
-            )
-        } else if 2 < self.answers && !self.has_order() {
-            "no operation ended before another one started, so a stale read would pass; take the times from a finer clock"
-                .to_owned()
-        } else {
-            return None;
-        })
+            ));
+        }
+        if 2 < self.answers && !self.has_order() {
+            let warning = "no operation ended before another one started, so a stale read would pass; take the times from a finer clock";
+            return Some(warning.to_owned());
+        }
+        None
     }
 }
 

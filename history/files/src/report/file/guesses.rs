@@ -47,9 +47,10 @@ struct Guesses<'a> {
 /// Lists the guesses that could have caused a verdict. `are_times_open` means that the user has not said what
 /// orders the events.
 pub(super) fn guesses(pass: &Pass, options: &FileOptions, are_times_open: bool) -> Vec<Guess> {
-    let (Some(is_linearizable), 1..) = (pass.is_linearizable(), pass.observed.answered) else {
+    let Some(is_linearizable) = pass.is_linearizable() else { return Vec::new() };
+    if pass.observed.answered == 0 {
         return Vec::new();
-    };
+    }
     let mut guesses = Guesses { pass, options, is_linearizable, found: Vec::new() };
     guesses.guess_rounding();
     let Some(workload) = pass.workload else { return guesses.found };
@@ -68,10 +69,11 @@ pub(super) fn guesses(pass: &Pass, options: &FileOptions, are_times_open: bool) 
     }
     guesses.guess_initial_value(workload);
     guesses.guess_values();
-    guesses.guess_words();
-    if (are_times_open && pass.observed.has_unsorted_times)
-        || pass.origins.as_ref().is_some_and(|origins| origins.is_joined)
-    {
+    guesses.guess_nil_words();
+    if !is_linearizable {
+        guesses.guess_value_words();
+    }
+    if (are_times_open && pass.observed.has_unsorted_times) || pass.is_joined() {
         guesses.guess_same_time();
     }
     if are_times_open {
@@ -142,21 +144,7 @@ impl<'a> Guesses<'a> {
     fn guess_from_doubt(&mut self, doubt: &Doubt) {
         let column = |role, name: &str| Choice::Column(role, name.to_owned());
         match doubt {
-            Doubt::Word { field, word, taken } => {
-                // An unknown outcome allows all that the other two allow.
-                let other = if self.is_linearizable { EventKind::Fail } else { EventKind::Info };
-                let others =
-                    [Some(other), (self.is_linearizable && word.is_empty()).then_some(EventKind::Ok)];
-                for other in others.into_iter().flatten().filter(|other| other != taken) {
-                    let subject =
-                        if word == ANY { "an unknown word".to_owned() } else { format!("{word:?}") };
-                    let convention = format!("{subject} in the field {field:?} counts as `{}`", taken.name());
-                    let [instead, confirmation] =
-                        [other, *taken].map(|kind| Choice::Outcome(kind, word.clone()));
-                    self.add(convention, instead, confirmation).is_one_way =
-                        other == EventKind::Info || (*taken == EventKind::Info && !word.is_empty());
-                }
-            }
+            Doubt::Word { field, word, taken } => self.guess_outcome_of_word(field, word, *taken),
             Doubt::FailedTimeout(taken) if (*taken == EventKind::Info) == self.is_linearizable => {
                 let convention =
                     format!("a failure with a timeout or a lost connection counts as `{}`", taken.name());
@@ -198,12 +186,33 @@ impl<'a> Guesses<'a> {
         }
     }
 
+    fn guess_outcome_of_word(&mut self, field: &str, word: &str, taken: EventKind) {
+        // An unknown outcome allows all that the other two allow, so it is the only one to try against a violation.
+        let alternatives: &[EventKind] = if !self.is_linearizable {
+            &[EventKind::Info]
+        } else if word.is_empty() {
+            &[EventKind::Fail, EventKind::Ok]
+        } else {
+            &[EventKind::Fail]
+        };
+        let subject = if word == ANY { "an unknown word".to_owned() } else { format!("{word:?}") };
+        for &other in alternatives.iter().filter(|other| **other != taken) {
+            let convention = format!("{subject} in the field {field:?} counts as `{}`", taken.name());
+            let instead = Choice::Outcome(other, word.to_owned());
+            let confirmation = Choice::Outcome(taken, word.to_owned());
+            let is_one_way = other == EventKind::Info || (taken == EventKind::Info && !word.is_empty());
+            self.add(convention, instead, confirmation).is_one_way = is_one_way;
+        }
+    }
+
+    /// Tries the ignored fields that may say how operations ended.
     fn guess_ignored_outcomes(&mut self) {
         let observed = &self.pass.observed;
         // Jepsen's event types already state every outcome.
-        if self.chosen(Role::Outcome).any(String::is_empty)
-            || (self.pass.format == Format::Edn && observed.may_be_from_jepsen && observed.has_failures)
-        {
+        let has_jepsen_outcomes =
+            self.pass.format == Format::Edn && observed.may_be_from_jepsen && observed.has_failures;
+        let user_denies_outcomes = self.chosen(Role::Outcome).any(String::is_empty);
+        if has_jepsen_outcomes || user_denies_outcomes {
             return;
         }
         let may_be_swapped = self.pass.survey.has_cas && observed.names.name_of(Role::Swapped).is_none();
@@ -225,15 +234,17 @@ impl<'a> Guesses<'a> {
             for role in field.outcome_roles() {
                 // An error alone only makes the outcome unknown, which can never cause a violation. So we
                 // also try it as a failure.
-                let failure = (*role == Role::Error && self.is_linearizable)
-                    .then(|| Choice::Outcome(EventKind::Fail, ANY.to_owned()));
+                let tries_failure = *role == Role::Error && self.is_linearizable;
                 let guess = self.add_ignored(field, *role);
                 guess.is_plausible = true;
-                guess.instead.extend(failure);
+                if tries_failure {
+                    guess.instead.push(Choice::Outcome(EventKind::Fail, ANY.to_owned()));
+                }
             }
         }
     }
 
+    /// Tries ignored fields in the roles that the file seems to lack, or that they lost to another field.
     fn guess_columns(&mut self, are_times_open: bool) {
         let Pass { observed, survey, workload, .. } = self.pass;
         let is_register = *workload == Some(Workload::Standard(StandardModel::Register));
@@ -241,7 +252,7 @@ impl<'a> Guesses<'a> {
             if !self.is_open(role) {
                 continue;
             }
-            let is_wanted = match role {
+            let is_lacking = match role {
                 Role::Key => !observed.has_keys,
                 Role::Time => observed.last_time.is_none() && are_times_open,
                 // A recorder may leave 0 in the field of the argument, but not if it has Jepsen's fields.
@@ -255,8 +266,8 @@ impl<'a> Guesses<'a> {
             let is_linearizable = self.is_linearizable;
             let fields = observed.names.ignored().filter(|field| match field.role {
                 Some(lost) if lost == role => role != Role::Time && !is_linearizable,
-                Some(_) => is_wanted && role == Role::Output,
-                None => is_wanted && !field.is_remark,
+                Some(_) => is_lacking && role == Role::Output,
+                None => is_lacking && !field.is_remark,
             });
             for field in fields.take(COLUMNS_MAX) {
                 self.add_ignored(field, role);
@@ -296,7 +307,11 @@ impl<'a> Guesses<'a> {
             survey.first_read.iter().cloned().collect()
         } else {
             let blank = survey.early_values().find(|value| is_blank(value));
-            blank.into_iter().chain(first).cloned().chain(survey.has_appends.then(|| "".into())).collect()
+            let mut values: Vec<Value> = blank.into_iter().chain(first).cloned().collect();
+            if survey.has_appends {
+                values.push("".into());
+            }
+            values
         };
         others.dedup();
         others.retain(|other| other != initial && !other.is_list() && other.text().len() <= INITIAL_MAX);
@@ -326,8 +341,9 @@ impl<'a> Guesses<'a> {
         }
     }
 
-    fn guess_words(&mut self) {
-        let Pass { observed, survey, .. } = self.pass;
+    /// Tries the words that were read as nil as ordinary values.
+    fn guess_nil_words(&mut self) {
+        let observed = &self.pass.observed;
         let guessed = observed
             .words
             .guessed
@@ -337,9 +353,11 @@ impl<'a> Guesses<'a> {
         for word in Vec::from_iter(nil_words.take(WORDS_MAX)) {
             self.add_word(word, ValueMeaning::Nil, ValueMeaning::Text);
         }
-        if self.is_linearizable {
-            return;
-        }
+    }
+
+    /// Tries the words that were read as ordinary values as errors, or as nil.
+    fn guess_value_words(&mut self) {
+        let Pass { observed, survey, .. } = self.pass;
         let unwritten = |usage| {
             let values = survey.unwritten(usage).filter(|value| !value.is_list());
             values
@@ -356,8 +374,8 @@ impl<'a> Guesses<'a> {
         // A recorder uses only one word for nil, so we try an unwritten value only if the user hasn't named
         // that word.
         let lacks_nil = self.options.reading.values.iter().all(|(meaning, _)| *meaning != ValueMeaning::Nil);
-        let nils =
-            observed.words.written.iter().cloned().chain(unwritten(ValueUse::Read).take(lacks_nil.into()));
+        let unwritten_nil = if lacks_nil { unwritten(ValueUse::Read).next() } else { None };
+        let nils = observed.words.written.iter().cloned().chain(unwritten_nil);
         let nils = Vec::from_iter(nils.filter(|word| !errors.contains(word)).take(WORDS_MAX));
         for word in &errors {
             self.add_word(word, ValueMeaning::Text, ValueMeaning::Unknown);
@@ -405,7 +423,7 @@ impl<'a> Guesses<'a> {
             (false, true) => "the lines order the events",
             _ => return,
         };
-        self.add(convention, Choice::UsesTimes(!uses_times), Choice::UsesTimes(*uses_times)).is_one_way =
-            !observed.has_unsorted_times;
+        let guess = self.add(convention, Choice::UsesTimes(!uses_times), Choice::UsesTimes(*uses_times));
+        guess.is_one_way = !observed.has_unsorted_times;
     }
 }

@@ -207,6 +207,7 @@ fn reopenable<'a>(
     Ok((Box::new(open), is_whole))
 }
 
+/// Finds the verdict and the guesses that it depends on, and builds the report. `given` has the user's own options.
 fn judge(
     open: &mut Open<'_>,
     can_be_opened_again: bool,
@@ -217,13 +218,14 @@ fn judge(
         Trials::new(can_be_opened_again.then_some(&mut *open), &final_pass, given).run()?;
     let FinalPass { mut pass, options, unmatched, depends_on_last_line, .. } = final_pass;
     let findings = pass.findings.take();
-    let mut guesses = Vec::new();
+    let mut guess_warnings = Vec::new();
     if dependences.is_empty() {
-        guesses.extend(signs_of_misreading(&pass, &options));
+        guess_warnings.extend(signs_of_misreading(&pass, &options));
     }
-    guesses.extend(guesses_left_open(guesses.is_empty() && !is_complete, depends_on_last_line));
-    guesses.extend(mixed_zones(&pass));
-    let rests_on_guess = !dependences.is_empty() || !guesses.is_empty();
+    let has_untried_guesses = guess_warnings.is_empty() && !is_complete;
+    guess_warnings.extend(guesses_left_open(has_untried_guesses, depends_on_last_line));
+    guess_warnings.extend(mixed_zones(&pass));
+    let rests_on_guess = !dependences.is_empty() || !guess_warnings.is_empty();
     // With rules, `findings` says for each workload whether it was tested.
     let is_constraining = findings.is_some()
         || pass.observed.has_constraining_answers
@@ -238,16 +240,12 @@ fn judge(
     };
     let mut warnings: Vec<String> =
         unmatched.iter().map(|(role, name)| unmatched_column(*role, name)).collect();
-    warnings.extend(guesses);
+    warnings.extend(guess_warnings);
     warnings.extend(unchecked_fields(&pass));
     warnings.extend(weakness);
     warnings.extend(pass.origins.iter().flat_map(Origins::warnings));
     if let Some(findings) = &findings {
-        if pass.workload.is_some()
-            && let Some(name) = pass.observed.names.name_of(Role::Position)
-        {
-            warnings.push(format!("no rule checks the revisions in {name:?}"));
-        }
+        warnings.extend(unchecked_revisions(&pass));
         warnings.extend_from_slice(&findings.warnings);
     }
     let extent = pass.survey.extent(pass.times);
@@ -313,8 +311,10 @@ fn why_unchecked(pass: &Pass, findings: Option<&Findings>, is_constraining: bool
     if !is_constraining {
         return Some("no read was answered, so any system would pass; record some reads".to_owned());
     }
-    let of_rules = findings.and_then(|findings| findings.why_unchecked.clone());
-    of_rules.or_else(|| pass.workload.and(pass.survey.evidence.why_unchecked()).map(str::to_owned))
+    if let Some(of_rules) = findings.and_then(|findings| findings.why_unchecked.clone()) {
+        return Some(of_rules);
+    }
+    if pass.workload.is_some() { pass.survey.evidence.why_unchecked().map(str::to_owned) } else { None }
 }
 
 /// Finds the indices of a counterexample's operations. Up to here, each process name includes the operation's
@@ -385,6 +385,16 @@ fn mixed_zones(pass: &Pass) -> Option<String> {
         zones.next()?,
         zones.next()?
     ))
+}
+
+/// Warns that a file that is read with a model has revisions, which the rules ignore.
+fn unchecked_revisions(pass: &Pass) -> Option<String> {
+    if pass.workload.is_some()
+        && let Some(name) = pass.observed.names.name_of(Role::Position)
+    {
+        return Some(format!("no rule checks the revisions in {name:?}"));
+    }
+    None
 }
 
 /// Warns that a history passed without checking some fields, because the model has no place for them.

@@ -80,6 +80,7 @@ impl FinalPass {
         if let Some((role, name)) = unmatched.iter().find(|(role, _)| !is_occasional(*role)) {
             return Err(FileError::UnmatchedColumn(*role, name.clone()));
         }
+        // If a word that was guessed to mean nil is also written, read again with the written words as texts.
         let written_words = pass.observed.words.written.clone();
         if can_be_opened_again && pass.observed.words.wrong_guesses().next().is_some() {
             options
@@ -103,7 +104,7 @@ impl FinalPass {
         }
         if let Some(intervals) = pass.needed_intervals(&options) {
             options.reading.intervals = Some(intervals);
-            // Intervals only allow more orders, so they cannot change a pass.
+            // Intervals only allow more orders, so a linearizable history needs no second look.
             if can_be_opened_again
                 && pass.intervals != Some(intervals)
                 && pass.is_linearizable() != Some(true)
@@ -136,9 +137,9 @@ impl FinalPass {
         let mut options = self.options.clone();
         options.reading.distrusts_last_line = true;
         let again = open.and_then(|open| Pass::over(open, &options, detail).ok());
-        let Some(again) =
-            again.filter(|again| again.counterexample().is_some() && !again.may_lack_cause(&options))
-        else {
+        let keeps_violation =
+            |again: &Pass| again.counterexample().is_some() && !again.may_lack_cause(&options);
+        let Some(again) = again.filter(keeps_violation) else {
             self.depends_on_last_line = true;
             return;
         };
@@ -193,6 +194,7 @@ impl Pass {
         let in_memory_max =
             if options.in_memory { usize::MAX } else { CheckOptions::default().in_memory_max };
         let kept_max = if options.in_memory { usize::MAX } else { KEPT_MAX };
+        // The first event decides.
         let has_commands = events.find(|event| Some(event.function == Function::Command)) == Some(true);
         let initial = options.initial.clone().unwrap_or_else(|| usual_initial(&events));
         let mut survey = Survey::default();
@@ -234,9 +236,8 @@ impl Pass {
             Some(name) => FileError::in_file(name, error),
             None => error.into(),
         })?;
-        if let Some(reason) =
-            origins.as_ref().and_then(|origins| origins.why_incompatible(!options.reading.units.is_empty()))
-        {
+        let has_units = !options.reading.units.is_empty();
+        if let Some(reason) = origins.as_ref().and_then(|origins| origins.why_incompatible(has_units)) {
             return Err(FileError::CannotJoin(reason));
         }
         Ok(Self {
@@ -264,6 +265,11 @@ impl Pass {
         }
     }
 
+    /// Whether several files were read as one history.
+    pub(super) fn is_joined(&self) -> bool {
+        self.origins.as_ref().is_some_and(|origins| origins.is_joined)
+    }
+
     fn counterexample(&self) -> Option<&Counterexample> {
         if let ReportedVerdict::NotLinearizable(found) = &self.report.verdict { Some(found) } else { None }
     }
@@ -278,11 +284,10 @@ impl Pass {
 
     /// Whether an operation that was lost with a truncated last line could explain the violation.
     fn may_lack_cause(&self, options: &FileOptions) -> bool {
-        let is_joined = self.origins.as_ref().is_some_and(|origins| origins.is_joined);
+        let may_be_out_of_order = self.uses_times
+            && (self.observed.has_whole_operations || self.observed.has_unsorted_times || self.is_joined());
         // If the lines are in the order of the events, the last one comes after all answers.
-        if !self.uses_times
-            || !(self.observed.has_whole_operations || self.observed.has_unsorted_times || is_joined)
-        {
+        if !may_be_out_of_order {
             return false;
         }
         let involved = self.counterexample().map(Counterexample::involved).unwrap_or_default();

@@ -2,7 +2,7 @@
 //! need not keep any lines.
 
 use super::{FileError, Open};
-use crate::formats::{Event, Interpreter, Mistake, Quotation, ReadOptions, key_of, read_history_in_batches};
+use crate::formats::{Event, Interpreter, Mistake, Quotation, ReadOptions, key_of, read_whole_history};
 use crate::report::ShownOperation;
 use seaworthy_history::{Outcome, Value};
 use std::collections::BTreeMap;
@@ -30,7 +30,7 @@ fn indices(
     reading: &ReadOptions,
     shown: &[ShownOperation],
 ) -> Result<Vec<Option<usize>>, FileError> {
-    let history = read_history_in_batches(&Keys, &mut open(reading)?, usize::MAX, &mut |_| usize::MAX)?;
+    let history = read_whole_history(&Keys, &mut open(reading)?)?;
     // With a coarse clock, one process has several operations with the same times.
     let mut groups: BTreeMap<_, BTreeMap<&str, Group>> = BTreeMap::new();
     for (position, ShownOperation { process, start, end, .. }) in shown.iter().enumerate() {

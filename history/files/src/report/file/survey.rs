@@ -20,7 +20,7 @@ pub(super) struct Survey {
     /// The number of events after which the survey stops looking.
     events_max: usize,
     /// Whether the survey remembers values, which would be slow for reads of whole sets or lists.
-    has_values: bool,
+    remembers_values: bool,
     /// The first value that a read returned, other than nil.
     pub(super) first_read: Option<Value>,
     /// Whether a read returned anything but nil, 0 or an empty string.
@@ -32,21 +32,39 @@ pub(super) struct Survey {
     /// Whether a client started an operation at the same time as its previous one ended.
     pub(super) has_same_time: bool,
     keys: FxHashSet<u64>,
-    /// The key of each client's last operation, and the time of its last end.
-    clients: FxHashMap<u64, (u64, Option<u64>)>,
-    /// The key and the start time of each value's first write.
-    written: FxHashMap<u64, (u64, u64)>,
+    clients: FxHashMap<u64, Client>,
+    /// The first write of each value.
+    written: FxHashMap<u64, FirstWrite>,
     /// When a value was first written to each of the other keys, indexed by key and value.
     written_again: FxHashMap<(u64, u64), u64>,
     last_written: Option<Value>,
-    /// The keys and values that were seen before any line wrote them, with how and when each was first used.
-    seen: IndexMap<(u64, Value), (ValueUse, u64), FxBuildHasher>,
+    /// The keys and values that were seen before any line wrote them.
+    seen: IndexMap<(u64, Value), EarlyUse, FxBuildHasher>,
     reads_written_value: bool,
     /// Whether a client started an operation before its last one had ended.
     overlaps_itself: bool,
     has_changes: bool,
     /// Unlike the rest of the survey, this sees every event.
     pub(super) evidence: Evidence,
+}
+
+#[derive(Default)]
+struct Client {
+    /// The key of its last operation.
+    key: u64,
+    last_end: Option<u64>,
+}
+
+/// The first key to which a value was written, and when the earliest such write started.
+struct FirstWrite {
+    key: u64,
+    time: u64,
+}
+
+/// How a value was used before it was written, and the earliest time of that.
+struct EarlyUse {
+    usage: ValueUse,
+    time: u64,
 }
 
 /// Wraps the events of a file, and shows each to a survey after the model has seen it.
@@ -78,10 +96,10 @@ impl EventSource for Surveyed<'_> {
 }
 
 impl Survey {
-    pub(super) fn new(operations_max: usize, has_values: bool, initial: Value) -> Self {
+    pub(super) fn new(operations_max: usize, remembers_values: bool, initial: Value) -> Self {
         Self {
             events_max: 2 * operations_max,
-            has_values,
+            remembers_values,
             evidence: Evidence::new(initial),
             ..Self::default()
         }
@@ -97,13 +115,14 @@ impl Survey {
             Process::Number(number) => *number,
             Process::Name(name) => FxBuildHasher.hash_one(name),
         };
-        let (key, last_end) = self.clients.entry(client).or_default();
+        let Client { key, last_end } = self.clients.entry(client).or_default();
         if event.kind == EventKind::Invoke {
             *key = event.key.as_ref().map_or(0, |key| FxBuildHasher.hash_one(key.to_any_value()));
             self.has_same_time |= last_end.is_some() && *last_end == event.time;
             self.overlaps_itself |= event.time.is_some() && event.time < *last_end;
             self.has_changes |= event.function != Function::Read;
-            self.repeats_a_key |= !self.keys.insert(*key) && event.key.is_some();
+            let is_new_key = self.keys.insert(*key);
+            self.repeats_a_key |= !is_new_key && event.key.is_some();
         } else {
             *last_end = event.time;
         }
@@ -117,7 +136,7 @@ impl Survey {
             self.has_filled_read = !is_blank(&answer);
             self.first_read.get_or_insert(answer);
         }
-        if self.has_values {
+        if self.remembers_values {
             event.visit_values(false, &mut |data, usage| {
                 self.add_value(key, data.to_any_value(), usage, time)
             });
@@ -127,11 +146,13 @@ impl Survey {
     fn add_value(&mut self, key: u64, value: Value, usage: ValueUse, time: u64) {
         if usage == ValueUse::Written {
             let hash = FxBuildHasher.hash_one(&value);
-            let first = match self.written.entry(hash).or_insert((key, time)) {
-                (first_key, first) if *first_key == key => first,
-                _ => self.written_again.entry((key, hash)).or_insert(time),
+            let first = self.written.entry(hash).or_insert(FirstWrite { key, time });
+            let earliest = if first.key == key {
+                &mut first.time
+            } else {
+                self.written_again.entry((key, hash)).or_insert(time)
             };
-            *first = time.min(*first);
+            *earliest = time.min(*earliest);
             self.last_written = Some(value);
             return;
         }
@@ -140,10 +161,10 @@ impl Survey {
             return;
         }
         if self.may_be_initial(key, &value, time) {
-            let (first_usage, first_time) = self.seen.entry((key, value)).or_insert((usage, time));
+            let early = self.seen.entry((key, value)).or_insert(EarlyUse { usage, time });
             if usage != ValueUse::Repeated {
-                *first_usage = usage;
-                *first_time = time.min(*first_time);
+                early.usage = usage;
+                early.time = time.min(early.time);
             }
         } else {
             self.reads_written_value |= usage == ValueUse::Read;
@@ -155,7 +176,7 @@ impl Survey {
     fn may_be_initial(&self, key: u64, value: &Value, time: u64) -> bool {
         let hash = FxBuildHasher.hash_one(value);
         let first = match self.written.get(&hash) {
-            Some((first_key, first)) if *first_key == key => Some(first),
+            Some(first) if first.key == key => Some(&first.time),
             _ => self.written_again.get(&(key, hash)),
         };
         first.is_none_or(|first| time < *first) || is_blank(value)
@@ -173,7 +194,7 @@ impl Survey {
 
     /// The values that keys may have had before the recording, in the order of the file.
     pub(super) fn early_values(&self) -> impl Iterator<Item = &Value> {
-        let early = self.seen.iter().filter(|((key, value), (usage, time))| {
+        let early = self.seen.iter().filter(|((key, value), EarlyUse { usage, time })| {
             *usage != ValueUse::Repeated && self.may_be_initial(*key, value, *time)
         });
         early.map(|((_, value), _)| value)
@@ -181,7 +202,7 @@ impl Survey {
 
     /// The values with this use that no operation writes, in the order of the file.
     pub(super) fn unwritten(&self, wanted: ValueUse) -> impl Iterator<Item = &Value> {
-        let seen = self.seen.iter().filter(move |(_, (usage, _))| *usage == wanted);
+        let seen = self.seen.iter().filter(move |(_, early)| early.usage == wanted);
         seen.map(|((_, value), _)| value).filter(|value| !self.is_written(value) && !self.is_composed(value))
     }
 
@@ -203,7 +224,7 @@ impl Survey {
     /// written value.
     fn unrelated_values(&self, is_example: impl Fn(&Value) -> bool) -> Option<[&Value; 2]> {
         let reads = || {
-            self.seen.iter().filter(|(_, (usage, _))| *usage == ValueUse::Read).map(|((_, value), _)| value)
+            self.seen.iter().filter(|(_, early)| early.usage == ValueUse::Read).map(|((_, value), _)| value)
         };
         if self.has_appends || self.reads_written_value || reads().any(|value| self.is_written(value)) {
             return None;
@@ -224,8 +245,10 @@ impl Survey {
     /// Warns that reads and writes seem to spell their values differently, such as `b'a'` and `a`.
     pub(super) fn other_spelling(&self, initial: &Value) -> Option<String> {
         let examples = self.unrelated_values(|value| value != initial)?;
-        let is_alike = matches!(examples, [Value::Integer(_), Value::Integer(_)])
-            || examples[0].text().len() == examples[1].text().len();
+        let is_alike = match examples {
+            [Value::Integer(_), Value::Integer(_)] => true,
+            [read, written] => read.text().len() == written.text().len(),
+        };
         let [read, written] = examples.map(|value| shortened(&value.to_string(), SHOWN_MAX));
         (!is_alike).then(|| {
             format!(
