@@ -83,8 +83,8 @@ impl<'a> Exception<'a> {
     /// The outermost failed assertion, among this exception and everything that it wraps.
     pub(super) fn assertion(&self) -> Option<&Self> {
         let is_assertion =
-            self.message.split([':', ' ']).next().is_some_and(|it| it.ends_with(ASSERTION_ERROR));
-        is_assertion.then_some(self).or_else(|| self.wrapped().find_map(Self::assertion))
+            self.message.split([':', ' ']).next().is_some_and(|name| name.ends_with(ASSERTION_ERROR));
+        if is_assertion { Some(self) } else { self.wrapped().find_map(Self::assertion) }
     }
 
     /// Whether the root cause is a failed connection. A library may wrap such an error in an exception of any

@@ -110,21 +110,32 @@ pub(super) fn stack_above<'a, 'b>(lines: &'b [&'a str]) -> &'b [&'a str] {
 
 /// If the line `at` is the place of a call of `panic`, the positions of the whole stack, with its header.
 pub(super) fn stack_around_panic(lines: &[&str], at: usize) -> Option<Range<usize>> {
-    let function = lines[..at].last().filter(|_| is_place(lines[at]) && lines[at].contains(PANIC_FILE))?;
+    let function = lines[..at].last()?;
+    if !is_place(lines[at]) || !lines[at].contains(PANIC_FILE) {
+        return None;
+    }
     if !function.starts_with("panic(") && !function.starts_with("runtime.gopanic") {
         return None;
     }
     let start = at + 1 - stack_above(&lines[..=at]).len();
     let has_header = lines[..start].last().is_some_and(|line| begins_goroutine(line));
-    let frames_below =
-        lines[at + 1..].as_chunks::<2>().0.iter().take_while(|frame| is_place(frame[1])).count();
+    let frames_below = pairs(&lines[at + 1..]).take_while(|[_, place]| is_place(place)).count();
     Some(start - usize::from(has_header)..at + 1 + 2 * frames_below)
+}
+
+/// Groups the lines of a stack into frames, each with its function and its place.
+fn pairs<'a>(lines: &[&'a str]) -> impl Iterator<Item = [&'a str; 2]> {
+    let (pairs, _) = lines.as_chunks();
+    pairs.iter().copied()
 }
 
 /// A line that reports a recovered panic, without the date and the client's address that `log` and `net/http` put before it.
 pub(super) fn without_header(line: &str) -> &str {
     let of_server = line.split_once("http: panic serving ").and_then(|(_, rest)| rest.split_once(": "));
-    of_server.map(|(_, message)| message).or(last_log_line(line, &[]).map(|it| it.message)).unwrap_or(line)
+    of_server
+        .map(|(_, message)| message)
+        .or(last_log_line(line, &[]).map(|logged| logged.message))
+        .unwrap_or(line)
 }
 
 /// Whether the line introduces one of the two accesses in a report of the race detector.
@@ -136,9 +147,10 @@ pub(super) fn begins_access(line: &str) -> bool {
 pub(super) fn site_of_race(lines: &[&str]) -> Option<Site> {
     let report = &lines[..lines.iter().position(|line| line.ends_with("==========")).unwrap_or(lines.len())];
     let own_place = |stack: &[&str]| {
-        let frames = || stack.as_chunks::<2>().0.iter().map_while(|frame| Some((frame, place_in(frame[1])?)));
-        let own = frames().find(|(frame, _)| !is_library_call(frame[0]) && !is_in_package(frame[1]));
-        own.or_else(|| frames().next()).map(|(_, place)| place)
+        let frames = || pairs(stack).take_while(|[_, place]| place_in(place).is_some());
+        let own = frames().find(|[function, place]| !is_library_call(function) && !is_in_package(place));
+        let [_, place] = own.or_else(|| frames().next())?;
+        place_in(place)
     };
     let mut places = Vec::from_iter(report.split(|line| begins_access(line)).filter_map(own_place));
     places.sort();
@@ -155,19 +167,24 @@ pub(super) fn site(lines: &[&str]) -> Option<Site> {
     // The frames above the panic belong to the handler that recovered from it. The runtime hides them when it ends a program.
     let panic_frame = frames.iter().rposition(|frame| frame.place.contains(PANIC_FILE));
     let is_printed_by_runtime = lines.first().is_some_and(|first| panic(first, &[]).is_some());
-    let start = panic_frame.or(is_printed_by_runtime.then_some(0))?;
-    let library = frames.get(start)?.place.split_once(PANIC_FILE).map_or("", |(folder, _)| folder);
+    let start = match panic_frame {
+        Some(position) => position,
+        None if is_printed_by_runtime => 0,
+        None => return None,
+    };
+    let library_folder = frames.get(start)?.place.split_once(PANIC_FILE).map_or("", |(folder, _)| folder);
     let is_standard = |frame: &Frame<'_>| {
-        !library.is_empty() && frame.place.starts_with(library)
+        (!library_folder.is_empty() && frame.place.starts_with(library_folder))
             || is_library_call(frame.function)
             || frame.place.contains(PANIC_FILE)
     };
     let frames = &frames[start..];
     let own = frames.iter().position(|frame| !is_standard(frame) && !is_in_package(frame.place));
-    let frames = &frames[own.or_else(|| frames.iter().position(|frame| !is_standard(frame))).unwrap_or(0)..];
+    let first = own.or_else(|| frames.iter().position(|frame| !is_standard(frame))).unwrap_or(0);
+    let frames = &frames[first..];
     let place = place_in(frames[0].place)?;
     let stack = Vec::from_iter(
-        frames.iter().flat_map(|frame| [frame.function, frame.place]).filter(|it| !it.is_empty()),
+        frames.iter().flat_map(|frame| [frame.function, frame.place]).filter(|line| !line.is_empty()),
     );
     Some(Site::new(place.clone(), origin(frames, place), &stack))
 }

@@ -44,18 +44,24 @@ impl Panic<'_> {
 
 /// Replaces pointers, as in `0xc000012345`, and the identities of Java's objects, as in `Node@1b6d3586`.
 fn without_addresses(message: &str) -> String {
+    without_digits_after("@", &without_digits_after("0x", message))
+}
+
+/// Replaces each long hexadecimal number that follows `mark`.
+fn without_digits_after(mark: &str, message: &str) -> String {
     const DIGITS_MIN: usize = 6;
-    ["0x", "@"].iter().fold(message.to_owned(), |message, mark| {
-        let parts = message.split(mark).enumerate().map(|(position, part)| {
-            let rest = part.trim_start_matches(|c: char| c.is_ascii_hexdigit());
-            if 0 < position && rest.len() + DIGITS_MIN <= part.len() {
-                format!("…{rest}")
-            } else {
-                part.to_owned()
-            }
-        });
-        Vec::from_iter(parts).join(mark)
-    })
+    let mut parts = message.split(mark);
+    let mut result = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        let rest = part.trim_start_matches(|c: char| c.is_ascii_hexdigit());
+        let is_address = DIGITS_MIN <= part.len() - rest.len();
+        if is_address {
+            result.extend([mark, "…", rest]);
+        } else {
+            result.extend([mark, part]);
+        }
+    }
+    result
 }
 
 #[cfg(test)]

@@ -31,7 +31,7 @@ pub(super) fn failed_assertion<'a>(first: &'a str, rest: &'a [&'a str]) -> Optio
 /// A finding's place is its first frame outside the sanitizer. It ends at its summary, because only a memory dump follows.
 pub(super) fn sanitizer_finding<'a>(first: &'a str, rest: &'a [&'a str]) -> Option<Panic<'a>> {
     let (_, finding) =
-        first.split_once("==ERROR: ").filter(|(_, it)| it.starts_with("AddressSanitizer: "))?;
+        first.split_once("==ERROR: ").filter(|(_, text)| text.starts_with("AddressSanitizer: "))?;
     let rest = before_summary(rest);
     let place = own_frame(rest).and_then(place_in);
     Some(Panic { form: Form::Sanitizer, message: without_details(finding), place, first: finding, rest })
@@ -89,8 +89,9 @@ pub(super) fn is_first_frame(line: &str) -> bool {
 pub(super) fn site(lines: &[&str], offset: usize) -> Option<Site> {
     let (first, rest) = lines.split_first()?;
     // UndefinedBehaviorSanitizer begins with the file, the line and the column.
-    let prefix =
-        first[..offset].strip_suffix(": ").filter(|it| !it.contains(' ') && it.matches(':').count() == 2);
+    let prefix = first[..offset]
+        .strip_suffix(": ")
+        .filter(|text| !text.contains(' ') && text.matches(':').count() == 2);
     let place = prefix.and_then(place_in).or_else(|| sanitizer_finding(first, rest)?.place)?;
     Some(Site::at(place))
 }

@@ -60,7 +60,10 @@ impl<'a> Panic<'a> {
     pub fn root_cause(&self, lines: &'a [&'a str]) -> Option<&'a str> {
         if self.form == Form::Python {
             let (link, before) = lines[..lines.len() - self.rest.len() - 1].split_last()?;
-            let cause = panics(before).next().filter(|_| python::links_cause(link))?;
+            if !python::links_cause(link) {
+                return None;
+            }
+            let cause = panics(before).next()?;
             return cause.root_cause(before).or(Some(cause.message));
         }
         self.rest.iter().rev().find_map(|line| jvm::cause(line.trim_start()).or(javascript::cause(line)))

@@ -33,14 +33,19 @@ pub fn signature_of(message: &str, place: Option<&str>, stack: &[&str]) -> Signa
     let position =
         place.and_then(|place| stack.iter().position(|line| place_in(line).as_deref() == Some(place)));
     let (file, numbers) = place.and_then(|place| place.rsplit(['/', '\\']).next()?.split_once(':')).unzip();
-    let is_of = |extension| file.is_some_and(|file| file.ends_with(extension));
-    let function = position.filter(|_| !is_of(".rs")).and_then(|at| {
+    let is_rust = file.is_some_and(|file| file.ends_with(".rs"));
+    let is_go = file.is_some_and(|file| file.ends_with(".go"));
+    let function = match position {
+        None => None,
+        Some(_) if is_rust => None,
         // Go names the function in a line above its place.
-        function_in(stack[at]).or_else(|| function_in(stack[at.checked_sub(1).filter(|_| is_of(".go"))?]))
-    });
-    let with_column = position.map(|at| stack[at]).or(numbers).filter(|_| is_of(".rs"));
+        Some(at) if is_go && 0 < at => function_in(stack[at]).or_else(|| function_in(stack[at - 1])),
+        Some(at) => function_in(stack[at]),
+    };
+    // A Rust panic names no function, so its column is used instead.
+    let with_column = if is_rust { position.map(|at| stack[at]).or(numbers) } else { None };
     Signature {
-        words: lasting_words(message),
+        words: stable_words(message),
         functions: function.map(str::to_owned).into_iter().collect(),
         file: file.map(str::to_owned),
         column: with_column.and_then(|text| text.trim_end_matches(':').rsplit_once(':')?.1.parse().ok()),
@@ -87,28 +92,31 @@ fn without_suffix(function: &str) -> &str {
 
 /// The words of the first line, without what varies between runs and machines: numbers, paths, single letters, quoted words, and
 /// lists and structs.
-fn lasting_words(message: &str) -> String {
+fn stable_words(message: &str) -> String {
     let line = message.lines().next().unwrap_or_default();
     // A structured log has its message in quotes.
     let stated = ["\"msg\":\"", "\"message\":\"", "msg=\""]
         .iter()
         .find_map(|key| line.split_once(key)?.1.split('"').next());
-    let (mut depth, mut outside) = (0_u32, String::new());
+    let mut depth = 0_u32;
+    let mut outside_brackets = String::new();
     for character in stated.unwrap_or(line).chars() {
         match character {
             '[' | '{' => depth += 1,
             ']' | '}' => depth = depth.saturating_sub(1),
-            _ if depth == 0 => outside.push(character),
+            _ if depth == 0 => outside_brackets.push(character),
             _ => {}
         }
     }
-    let lasts = |word: &&str| {
+    let is_stable = |word: &&str| {
         !word.contains(|c: char| c.is_ascii_digit() || c == '/')
             && !word.starts_with('\'')
             && word.chars().filter(|c| c.is_alphabetic()).count() != 1
     };
-    let words = outside.split('"').step_by(2).flat_map(|part| part.split([' ', '\t', '(', ')', ',']));
-    Vec::from_iter(words.filter(|word| !word.is_empty()).filter(lasts).take(WORDS_MAX)).join(" ")
+    // Every other piece between quotation marks is quoted, and is skipped.
+    let words =
+        outside_brackets.split('"').step_by(2).flat_map(|part| part.split([' ', '\t', '(', ')', ',']));
+    Vec::from_iter(words.filter(|word| !word.is_empty()).filter(is_stable).take(WORDS_MAX)).join(" ")
 }
 
 #[cfg(test)]

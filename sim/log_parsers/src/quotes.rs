@@ -81,9 +81,11 @@ impl Quote {
     }
 }
 
+/// The quoted values in a line, each with what its field says about it.
 pub(super) fn quotes(line: &str) -> Vec<Quote> {
     let bytes = line.as_bytes();
     let mut quotes = Vec::new();
+    // The content of each object that is open, the outermost first.
     let mut objects = Vec::new();
     let mut at = 0;
     while let Some(&byte) = bytes.get(at) {
@@ -93,8 +95,8 @@ pub(super) fn quotes(line: &str) -> Vec<Quote> {
             b'}' => drop(objects.pop()),
             b'"' | b'\'' if byte == b'"' || opens_single_quote(&line[..at]) => {
                 let end = closing_mark(bytes, at);
-                // A quoted field name is not a value.
-                if bytes.get(end + 1) != Some(&b':') || objects.is_empty() {
+                let is_field_name = !objects.is_empty() && bytes.get(end + 1) == Some(&b':');
+                if !is_field_name {
                     quotes.push(Quote { range: at + 1..end, content: content() });
                 }
                 at = end;
@@ -150,14 +152,15 @@ pub(super) fn content_after(before: &str) -> Content {
     if words.iter().any(|word| is_among(word, "recovered panicked")) {
         return Content::Error;
     }
-    let decide = |(at, &word): (usize, &&str)| {
+    for (at, word) in words.iter().enumerate() {
         if is_among(word, ECHOES) && words.get(at + 1) != Some(&"failed") {
-            Some(Content::Data)
-        } else {
-            (reports_catching(word) || reports_trouble(word)).then_some(Content::Error)
+            return Content::Data;
         }
-    };
-    words.iter().enumerate().find_map(decide).unwrap_or(Content::Unknown)
+        if reports_catching(word) || reports_trouble(word) {
+            return Content::Error;
+        }
+    }
+    Content::Unknown
 }
 
 /// Skips routes such as `PUT /search`, and source positions such as `query.go:42`. Their words say nothing about what follows.

@@ -31,7 +31,10 @@ pub(super) const STANDARD_LIBRARY: &str = "/rustc/";
 pub(super) const PANICKED_AT: &str = " panicked at ";
 
 pub(super) fn panic<'a>(first: &'a str, rest: &'a [&'a str]) -> Option<Panic<'a>> {
-    let message = rest.first().filter(|_| first.starts_with("thread '") && first.contains(PANICKED_AT))?;
+    if !first.starts_with("thread '") || !first.contains(PANICKED_AT) {
+        return None;
+    }
+    let message = rest.first()?;
     Some(Panic { form: Form::Rust, message, place: place_in(first), first, rest })
 }
 

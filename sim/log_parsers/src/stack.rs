@@ -14,17 +14,25 @@ pub fn place_in_violation(text: &str) -> Option<String> {
 
 /// `raft.py:12`: the place at the end of the message, or else in the innermost frame of the system's own code.
 pub fn place_of_panic(stack: &str) -> Option<String> {
-    let ends = [stack, stack.lines().next()?].map(|text| text.strip_suffix(')')?.rsplit_once(" ("));
-    let is_place = |place: &&str| place_in(place).is_some() && place.ends_with(|c: char| c.is_ascii_digit());
-    let [of_rust, of_first_line] = ends.map(|end| end.map(|(_, place)| place).filter(is_place));
-    let stated = of_rust.filter(|place| place.contains(".rs:")).or(of_first_line);
-    stated.map(str::to_owned).or_else(|| place_in_stack(&Vec::from_iter(stack.lines().skip(1))))
+    let first_line = stack.lines().next()?;
+    let of_rust = place_at_end(stack).filter(|place| place.contains(".rs:"));
+    match of_rust.or(place_at_end(first_line)) {
+        Some(stated) => Some(stated.to_owned()),
+        None => place_in_stack(&Vec::from_iter(stack.lines().skip(1))),
+    }
+}
+
+/// The place in the parentheses with which a text such as `no leader (raft.py:12)` ends.
+fn place_at_end(text: &str) -> Option<&str> {
+    let (_, place) = text.strip_suffix(')')?.rsplit_once(" (")?;
+    let is_place = place_in(place).is_some() && place.ends_with(|c: char| c.is_ascii_digit());
+    is_place.then_some(place)
 }
 
 /// Finds the place of the innermost frame in the system's own code. In a chain of exceptions, the first one
 /// thrown counts.
 pub fn place_in_stack(lines: &[&str]) -> Option<String> {
-    let own_place = |frame: &&str| place_in(frame).filter(|_| !is_foreign(frame));
+    let own_place = |frame: &&str| if is_foreign(frame) { None } else { place_in(frame) };
     // Python begins with the outermost frame.
     let of_python = lines.iter().rev().filter(|line| python::is_frame(line)).find_map(own_place);
     let mut exceptions = lines.rsplit(|line| is_cause(line));

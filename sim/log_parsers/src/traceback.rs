@@ -64,18 +64,25 @@ impl<'a> Reader<'a, '_> {
         let line = &line[self.margin.min(indentation(line))..];
         let column = indentation(line);
         let text = &line[column..];
-        let boxed = |text, column, begins_member| Row { text, column, is_boxed: true, begins_member };
         Some(if column < BOX_INDENTATION || !text.starts_with(['|', '+']) {
             Row { text: line, column: BOX_INDENTATION, is_boxed: false, begins_member: false }
         } else if text.starts_with("+-+-") {
-            boxed("", column + BOX_INDENTATION, true)
+            // `+-+---- 1 ----` opens the box of the first member.
+            Row { text: "", column: column + BOX_INDENTATION, is_boxed: true, begins_member: true }
         } else if text.starts_with("+-") {
-            boxed("", column, text.contains(' '))
+            // `+---- 2 ----` begins another member, and a rule without a number closes the box.
+            Row { text: "", column, is_boxed: true, begins_member: text.contains(' ') }
         } else {
-            boxed(text.get(2..).unwrap_or_default(), column, false)
+            Row {
+                text: text.get("| ".len()..).unwrap_or_default(),
+                column,
+                is_boxed: true,
+                begins_member: false,
+            }
         })
     }
 
+    /// Reads an exception and those that are chained to it. Returns the last one.
     fn chain(&mut self, depth: usize) -> Option<Exception<'a>> {
         let column = self.row(self.at)?.column;
         let mut exception = self.exception(depth)?;
@@ -170,15 +177,22 @@ pub fn without_ignored_exceptions(output: &str) -> &str {
             first_ignored.get_or_insert(at);
             let start =
                 (at + 1..lines.len()).take(ANNOUNCEMENT_LINES_MAX).find(|at| lines[*at].ends_with(TRACEBACK));
-            // Without a traceback, the message is on the next line.
-            at = start.and_then(|start| Some(start + read(&lines[start..])?.1)).unwrap_or(at + 2);
+            if let Some(start) = start
+                && let Some((_, length)) = read(&lines[start..])
+            {
+                at = start + length;
+            } else {
+                // Without a traceback, the message is on the next line.
+                at += 2;
+            }
         } else if let Some((_, length)) = read(&lines[at..]) {
             first_ignored = None;
             follows_error = true;
             at += length;
         } else if follows_error && python::is_shutdown_warning(line) {
             first_ignored.get_or_insert(at);
-            at += 1 + usize::from(lines.get(at + 1).is_some_and(|source| source.starts_with(' ')));
+            let shows_source = lines.get(at + 1).is_some_and(|next| next.starts_with(' '));
+            at += if shows_source { 2 } else { 1 };
         } else {
             first_ignored = None;
             let is_followed =

@@ -42,7 +42,7 @@ fn of_panic(lines: &[&str]) -> Option<String> {
 fn of_go_test(lines: &[&str]) -> Option<String> {
     lines.iter().enumerate().rev().find_map(|(position, line)| {
         let place =
-            line.split_whitespace().next()?.strip_suffix(':').filter(|it| it.contains("_test.go:"))?;
+            line.split_whitespace().next()?.strip_suffix(':').filter(|word| word.contains("_test.go:"))?;
         let own = line.trim()[place.len() + 1..].trim();
         let labeled = || lines[position..].iter().find_map(|line| line.trim().strip_prefix("Error:"));
         Some(with_place(if own.is_empty() { labeled()? } else { own }, Some(place)))

@@ -36,7 +36,8 @@ pub fn messages(lines: &[&str], mut is_wanted: impl FnMut(&str) -> bool) -> Vec<
         }
         let LogLine { template, level, .. } = LogLine::read(line);
         if template.contains(char::is_alphabetic) {
-            let weight = Weight::of(level, &template, false);
+            let has_stack = false;
+            let weight = Weight::of(level, &template, has_stack);
             messages.push((at, template, weight));
         }
     }
@@ -61,6 +62,7 @@ fn without_values<'a>(message: &'a str, code: &str) -> &'a str {
 }
 
 impl Entry {
+    /// Reads the lines of a record. If they turn out to have a stack, reads them again with that context.
     pub fn of(lines: &[String], masks: Masks) -> Self {
         let entry = Self::read_in(Context::None, masks, lines);
         let code = failing_code(&Vec::from_iter(lines.iter().map(String::as_str)));
@@ -91,10 +93,12 @@ impl Entry {
         let level = read.first().and_then(|line| line.level);
         let weight = Weight::of(level, &words, has_stack);
         let specific_words = vocabulary::specific_words(&words);
-        let origin = signature_of("", place.as_deref(), &stack);
-        let template = match Vec::from_iter(origin.functions.into_iter().chain(origin.file)).join(" in ") {
-            origin if origin.is_empty() => words + &code,
-            origin => format!("{words} (at {origin}){code}").trim_start().to_owned(),
+        let signature = signature_of("", place.as_deref(), &stack);
+        let origin = Vec::from_iter(signature.functions.into_iter().chain(signature.file)).join(" in ");
+        let template = if origin.is_empty() {
+            words + &code
+        } else {
+            format!("{words} (at {origin}){code}").trim_start().to_owned()
         };
         Self { template, weight, has_stack, is_fatal: level == Some(Level::Fatal), specific_words }
     }
@@ -106,9 +110,9 @@ impl Entry {
         let code = failing_code(after);
         let lines = message.lines().take(1).map(|line| without_values(line, &code)).chain(causes_in(after));
         let lines = Vec::from_iter(lines.map(str::to_owned));
-        // Whether Rust prints a stack depends on the environment.
+        // Ignore a place in Rust, because whether Rust prints a stack depends on the environment.
         let place = place_in_stack(after).filter(|place| !place.contains(".rs:"));
-        let context = place.map_or(Context::None, |_| Context::KnownPlace { code: &code });
+        let context = if place.is_some() { Context::KnownPlace { code: &code } } else { Context::None };
         let entry = Self::read_in(context, masks, &lines);
         Self { template: entry.template + &code, weight: Weight::Error, has_stack: true, ..entry }
     }

@@ -22,34 +22,30 @@ struct Form {
     cut: Option<&'static str>,
 }
 
-const fn form(start: &'static str, end: &'static str, sign: &'static str, cut: Option<&'static str>) -> Form {
-    Form { start, end, sign, cut }
-}
-
 const FORMS: [Form; 13] = [
     // pytest
-    form("FAILED ", "", "::", Some(" - ")),
-    form("ERROR ", "", ".py::", Some(" - ")),
+    Form { start: "FAILED ", end: "", sign: "::", cut: Some(" - ") },
+    Form { start: "ERROR ", end: "", sign: ".py::", cut: Some(" - ") },
     // go test
-    form("--- FAIL: ", "s)", " (", Some(" (")),
+    Form { start: "--- FAIL: ", end: "s)", sign: " (", cut: Some(" (") },
     // cargo test, also with --quiet
-    form("test ", " ... FAILED", "", Some(" - should panic")),
-    form("", " --- FAILED", "", None),
+    Form { start: "test ", end: " ... FAILED", sign: "", cut: Some(" - should panic") },
+    Form { start: "", end: " --- FAILED", sign: "", cut: None },
     // node --test, with the reporter `spec`
-    form("✖ ", "ms)", " (", Some(" (")),
+    Form { start: "✖ ", end: "ms)", sign: " (", cut: Some(" (") },
     // Jest
-    form("● ", "", " › ", None),
-    form("✕ ", "", "", Some(" (")),
+    Form { start: "● ", end: "", sign: " › ", cut: None },
+    Form { start: "✕ ", end: "", sign: "", cut: Some(" (") },
     // Vitest
-    form("FAIL ", "", " > ", None),
+    Form { start: "FAIL ", end: "", sign: " > ", cut: None },
     // RSpec
-    form("rspec ", "", " # ", None),
+    Form { start: "rspec ", end: "", sign: " # ", cut: None },
     // Maven
-    form("[ERROR] ", "!", " <<< ", Some(" Time elapsed")),
+    Form { start: "[ERROR] ", end: "!", sign: " <<< ", cut: Some(" Time elapsed") },
     // Gradle
-    form("", " FAILED", " > ", None),
+    Form { start: "", end: " FAILED", sign: " > ", cut: None },
     // dotnet test
-    form("Failed ", "s]", " [", Some(" [")),
+    Form { start: "Failed ", end: "s]", sign: " [", cut: Some(" [") },
 ];
 
 /// Jest's headings that name no test.
@@ -59,7 +55,7 @@ const JEST_NOTICES: [&str; 6] =
 /// Jest's heading for a file that it cannot load.
 const JEST_BROKEN_FILE: &str = "Test suite failed to run";
 
-/// In the order of the alphabet, since tests that run at once may fail in any order.
+/// The names of the failed tests, sorted, since tests that run at once may fail in any order.
 pub fn failed_tests(output: &str) -> Vec<String> {
     let names = tests_in_templates(output);
     if names.is_empty() { further_failed_tests(output) } else { names }
@@ -84,20 +80,24 @@ fn tests_in_templates(output: &str) -> Vec<String> {
 /// Release 0.1.6 masked them like lines of a log, and missed some of Jest's.
 pub fn templates_of_failed_tests(output: &str) -> DualTemplates {
     let masked = |name: &String| LogLine::read_in(Context::None, Masks::Released, name).template;
-    let without_place = |name: String| {
-        if let Some((place, description)) = name.split_once(" # ")
-            && let Some((file, _line)) = place.split_once(".rb:")
-        {
-            format!("{file}.rb:# {description}")
-        } else if let Some((_, file)) = name.rsplit_once('/').filter(|_| is_source_path(&name)) {
-            file.to_owned()
-        } else {
-            name
-        }
-    };
     DualTemplates {
         current: tests_in_templates(output).into_iter().map(without_place).collect(),
         released: named_on_their_own(output).iter().map(masked).collect(),
+    }
+}
+
+/// Removes the line number from the name of an RSpec test, and the folders from the name of a file.
+fn without_place(name: String) -> String {
+    if let Some((place, description)) = name.split_once(" # ")
+        && let Some((file, _line)) = place.split_once(".rb:")
+    {
+        format!("{file}.rb:# {description}")
+    } else if is_source_path(&name)
+        && let Some((_, file)) = name.rsplit_once('/')
+    {
+        file.to_owned()
+    } else {
+        name
     }
 }
 
@@ -113,7 +113,7 @@ fn top_level_tests_of_jest(output: &str) -> Vec<String> {
     let mut failed_file = None;
     for line in output.lines().map(str::trim) {
         if let Some(rest) = line.strip_prefix("FAIL ") {
-            failed_file = rest.rsplit_once(" (").map_or(rest, |(file, _time)| file).trim().into();
+            failed_file = Some(rest.rsplit_once(" (").map_or(rest, |(file, _time)| file).trim());
         } else if line.starts_with("PASS ") || line.starts_with("Test Suites: ") {
             failed_file = None;
         } else if let Some((file, heading)) = failed_file.zip(line.strip_prefix("● ")) {
@@ -160,7 +160,10 @@ fn name_of_tap(line: &str) -> Option<String> {
 /// Reads a line of `go test -json`.
 fn name_of_go_event(line: &str) -> Option<String> {
     let event: Value = serde_json::from_str(line).ok()?;
-    event["Test"].as_str().filter(|_| event["Action"] == "fail").map(str::to_owned)
+    if event["Action"] != "fail" {
+        return None;
+    }
+    event["Test"].as_str().map(str::to_owned)
 }
 
 /// The heading is `FAIL: test_a (shop.Tests.test_a)`. Before Python 3.11, and for `setUpClass`, the parentheses have only the class.

@@ -26,11 +26,20 @@ pub const TEMPLATES_MAX: usize = 6;
 /// How many unrelated entries may separate an error from an earlier one that explains it.
 const GAP_MAX: usize = 3;
 
+/// Whether a stack distinguishes a failure from others. Without one, a line that isn't an error may have to.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Stack {
+    Known,
+    Unknown,
+}
+
 /// The templates for a program that exited after printing `text`.
 pub fn templates_of_exit(text: &str) -> DualTemplates {
     DualTemplates::of(|masks| {
         let entries = entries(&Vec::from_iter(text.lines()), masks);
-        entries.split_last().map_or_else(Vec::new, |(last, earlier)| with_causes(last, earlier, true))
+        entries
+            .split_last()
+            .map_or_else(Vec::new, |(last, earlier)| with_causes(last, earlier, Stack::Unknown))
     })
 }
 
@@ -40,7 +49,9 @@ pub fn templates_of_abort(text: &str) -> DualTemplates {
     DualTemplates::of(|masks| {
         let entries = entries(&Vec::from_iter(text.lines()), masks);
         match entries.iter().rposition(|entry| entry.weight == Weight::Error) {
-            Some(at) if entries.len() <= at + 1 + GAP_MAX => with_causes(&entries[at], &entries[..at], false),
+            Some(at) if entries.len() <= at + 1 + GAP_MAX => {
+                with_causes(&entries[at], &entries[..at], Stack::Known)
+            }
             _ => Vec::new(),
         }
     })
@@ -49,7 +60,7 @@ pub fn templates_of_abort(text: &str) -> DualTemplates {
 /// For a panic or an exception, with the lines that were printed `before` and `after` its message.
 pub fn templates_of_panic(before: &[&str], message: &str, after: &[&str]) -> DualTemplates {
     DualTemplates::of(|masks| {
-        with_causes(&Entry::of_panic(message, after, masks), &entries(before, masks), false)
+        with_causes(&Entry::of_panic(message, after, masks), &entries(before, masks), Stack::Known)
     })
 }
 
@@ -60,9 +71,9 @@ pub fn templates_of_text(text: &str) -> DualTemplates {
     lines.split_first().map(of_panic).unwrap_or_default()
 }
 
-/// Returns the templates of `last` and of the earlier entries that explain it, earliest first. `needs_words`
-/// means that no stack distinguishes this failure from others, so a line that isn't an error may have to.
-fn with_causes(last: &Entry, earlier: &[Entry], needs_words: bool) -> Vec<String> {
+/// Returns the templates of `last` and of the earlier entries that explain it, earliest first.
+fn with_causes(last: &Entry, earlier: &[Entry], stack: Stack) -> Vec<String> {
+    let needs_words = stack == Stack::Unknown;
     let earlier = &earlier[earlier.len().saturating_sub(ENTRIES_MAX)..];
     let lack_cause = |chosen: &[&Entry]| chosen.iter().all(|entry| entry.is_vague() && !entry.has_stack);
     let mut chosen = vec![last];
@@ -71,13 +82,9 @@ fn with_causes(last: &Entry, earlier: &[Entry], needs_words: bool) -> Vec<String
         if gap_max(chosen[chosen.len() - 1]) < gap || TEMPLATES_MAX <= chosen.len() {
             break;
         }
+        let has_detailed_cause = || chosen.iter().any(|other| other.has_details() && !other.is_noise());
         let counts = match entry.weight {
-            Weight::Error
-                if entry.is_noise()
-                    && chosen.iter().any(|other| other.has_details() && !other.is_noise()) =>
-            {
-                false
-            }
+            Weight::Error if entry.is_noise() && has_detailed_cause() => false,
             Weight::Error => lack_cause(&chosen) || !entry.is_passing(),
             Weight::Unknown => needs_words && lack_cause(&chosen) && !entry.is_vague(),
             Weight::Warning | Weight::Routine => false,
@@ -90,9 +97,14 @@ fn with_causes(last: &Entry, earlier: &[Entry], needs_words: bool) -> Vec<String
         }
     }
     if needs_words && lack_cause(&chosen) {
+        // Nothing so far explains the failure, so fall back on the last warning, or on the last specific line.
         let says_nothing = chosen.iter().all(|entry| entry.specific_words == 0);
         let warning = earlier.iter().rfind(|entry| entry.weight == Weight::Warning);
-        chosen.extend(warning.or_else(|| earlier.iter().rfind(|entry| says_nothing && !entry.is_vague())));
+        if let Some(warning) = warning {
+            chosen.push(warning);
+        } else if says_nothing && let Some(specific) = earlier.iter().rfind(|entry| !entry.is_vague()) {
+            chosen.push(specific);
+        }
     }
     drop_minor_entries(&mut chosen);
     chosen.iter().rev().map(|entry| entry.template.clone()).collect()

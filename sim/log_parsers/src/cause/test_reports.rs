@@ -3,8 +3,19 @@
 use crate::{TestTally, without_colors};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The runners that name a failed test in one line, by how that line begins and where the name ends: GoogleTest and nextest.
-const LINES: [(&str, &str, &str); 2] = [("[  FAILED  ] ", "", " ("), ("FAIL [", "] ", "\n")];
+/// How a runner names a failed test in one line.
+struct LineForm {
+    start: &'static str,
+    before_name: &'static str,
+    after_name: &'static str,
+}
+
+const LINE_FORMS: [LineForm; 2] = [
+    // GoogleTest
+    LineForm { start: "[  FAILED  ] ", before_name: "", after_name: " (" },
+    // nextest
+    LineForm { start: "FAIL [", before_name: "] ", after_name: "\n" },
+];
 
 /// `prove` prints no TAP unless it runs with `-v`. It passes on the diagnostics that name tests, and ends with a report of each failed
 /// file. A test's number changes when one is added, so it counts only if some test has no name.
@@ -13,25 +24,27 @@ pub(super) fn of_prove(output: &str) -> BTreeSet<String> {
     let Some((diagnostics, report)) = output.rsplit_once("\nTest Summary Report") else {
         return BTreeSet::new();
     };
-    // The diagnostics of a subtest are indented, and the test that contains it fails too.
-    let named = diagnostics.lines().filter_map(|line| line.split_once("#   Failed test '"));
-    let named = Vec::from_iter(
-        named.map(|(before, name)| (before.starts_with(' '), name.trim_end().trim_end_matches('\''))),
-    );
+    let named = Vec::from_iter(diagnostics.lines().filter_map(|line| line.split_once("#   Failed test '")));
+    // Don't count the diagnostics of a subtest, which are indented, because the test that contains it fails too.
+    let named_count = named.iter().filter(|(before, _)| !before.starts_with(' ')).count();
     let files = files_of_prove(report);
-    let is_named = files.iter().map(|file| file.failed).sum::<usize>()
-        <= named.iter().filter(|(is_inner, _)| !is_inner).count();
+    let are_all_named = files.iter().map(|file| file.failed).sum::<usize>() <= named_count;
     let mut names = BTreeSet::new();
     for file in &files {
-        match file.failed {
-            0 => _ = names.insert(format!("{}, after test {}", file.name, file.ran)),
-            _ if is_named => {}
-            _ => _ = names.insert(format!("{}, test {}", file.name, file.numbers)),
+        if file.failed == 0 {
+            names.insert(format!("{}, after test {}", file.name, file.ran));
+        } else if !are_all_named {
+            names.insert(format!("{}, test {}", file.name, file.numbers));
         }
     }
-    let failed_files =
-        Vec::from_iter(files.iter().filter(|file| 0 < file.failed).map(|file| file.name)).join(" or ");
-    names.extend(named.iter().filter(|_| is_named).map(|(_, name)| format!("{failed_files}: {name}")));
+    if are_all_named {
+        let failed_files =
+            Vec::from_iter(files.iter().filter(|file| 0 < file.failed).map(|file| file.name)).join(" or ");
+        for (_, name) in named {
+            let name = name.trim_end().trim_end_matches('\'');
+            names.insert(format!("{failed_files}: {name}"));
+        }
+    }
     names
 }
 
@@ -77,7 +90,8 @@ pub(super) fn of_other_runners(output: &str) -> BTreeSet<String> {
     let mut names = BTreeSet::new();
     for (position, line) in lines.iter().enumerate() {
         names.extend(name_in_line(line.trim()).map(str::to_owned));
-        if let Some((number, heading)) = line.trim().split_once(") ").filter(|_| has_failure)
+        if has_failure
+            && let Some((number, heading)) = line.trim().split_once(") ")
             && let Ok(number) = number.parse::<u64>()
         {
             // Mocha has the whole name only in its last mention.
@@ -88,9 +102,10 @@ pub(super) fn of_other_runners(output: &str) -> BTreeSet<String> {
 }
 
 fn name_in_line(line: &str) -> Option<&str> {
-    let name = LINES
-        .iter()
-        .find_map(|(start, before, end)| line.strip_prefix(start)?.split_once(before)?.1.split(end).next())?;
+    let name = LINE_FORMS.iter().find_map(|form| {
+        let (_, rest) = line.strip_prefix(form.start)?.split_once(form.before_name)?;
+        rest.split(form.after_name).next()
+    })?;
     // GoogleTest also counts its failures in this form, and nextest may number a test.
     let name = name.strip_prefix('(').and_then(|rest| rest.split_once(") ")).map_or(name, |(_, name)| name);
     Some(name).filter(|name| !name.ends_with("listed below:"))
@@ -106,11 +121,10 @@ fn numbered_name(heading: &str, below: &[&str]) -> String {
     let indentation = |line: &str| line.len() - line.trim_start().len();
     let deeper = below.windows(2).take_while(|pair| indentation(pair[0]) < indentation(pair[1])).count();
     let path = &below[..below.len().min(deeper + 1)];
-    let length = path
-        .iter()
-        .position(|line| line.ends_with(':'))
-        .filter(|_| !heading.ends_with(':'))
-        .map_or(0, |last| last + 1);
+    let length = match path.iter().position(|line| line.ends_with(':')) {
+        Some(last) if !heading.ends_with(':') => last + 1,
+        _ => 0,
+    };
     let name = path[..length].iter().fold(heading.to_owned(), |name, line| name + " " + line.trim());
     name.trim_end_matches([':', ' ', '─']).to_owned()
 }

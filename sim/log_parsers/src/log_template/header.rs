@@ -18,8 +18,9 @@ pub(super) fn without_times_and_threads(line: &str) -> (Option<Level>, String) {
     let level = (0..first.len()).find_map(|at| Some((at, level_in(first[at], &first[..at])?)));
     // Syslog has a host and a program after its time, and Redis a process before it.
     let clock = first.iter().take_while(|word| is_incidental(word)).position(|word| is_clock(word));
-    let Some(known) = level.map(|(at, _)| at).or(clock) else { return (None, words.join(" ")) };
-    let length = known + 1 + words[known + 1..].iter().take_while(|word| is_incidental(word)).count();
+    let Some(landmark) = level.map(|(at, _)| at).or(clock) else { return (None, words.join(" ")) };
+    // The header reaches to the level or the clock, and includes the incidental words after it.
+    let length = landmark + 1 + words[landmark + 1..].iter().take_while(|word| is_incidental(word)).count();
     let (header, message) = words.split_at(length);
     let kept = header.iter().filter(|word| !is_incidental(word)).chain(message);
     (level.map(|(_, level)| level), Vec::from_iter(kept.copied()).join(" "))

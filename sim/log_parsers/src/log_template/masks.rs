@@ -39,11 +39,12 @@ pub(super) fn masked(text: &str, context: Context<'_>, masks: Masks) -> String {
     let text = without_folders_and_mail(text, masks);
     let mut result = String::new();
     let mut rest = text.as_str();
-    let mut before = ["", ""];
+    let mut second_last = "";
+    let mut previous = "";
     while let Some(start) = rest.find(is_in_word) {
         let (gap, from_word) = rest.split_at(start);
         let (text, after) = from_word.split_at(length_of_word(from_word));
-        let word = Word { before, gap, text, after, follows_mask: result.ends_with('#') };
+        let word = Word { second_last, previous, gap, text, after, follows_mask: result.ends_with('#') };
         let stable = word.stable_part();
         let would_be_masked = stable.len() < text.len();
         if masks == Masks::Current
@@ -59,21 +60,25 @@ pub(super) fn masked(text: &str, context: Context<'_>, masks: Masks) -> String {
         if let Some((start, end)) = word.data_after() {
             result.extend([&after[..start], "#"]);
             rest = &after[end..];
-            before = ["", "#"];
+            second_last = "";
+            previous = "#";
         } else {
             rest = after;
-            before = [before[1], text];
+            second_last = previous;
+            previous = text;
         }
     }
     result.push_str(rest);
     let result = without_repeated_items(&without_names(&result, context, masks));
+    // An empty list and a list of masks get the same template.
     ["[]", "['#']", "[\"#\"]"].iter().fold(result, |text, list| text.replace(list, "[#]"))
 }
 
 /// A word with its surroundings.
 struct Word<'a> {
-    /// The two preceding words.
-    before: [&'a str; 2],
+    /// The word before `previous`.
+    second_last: &'a str,
+    previous: &'a str,
     /// The text between the previous word and this one.
     gap: &'a str,
     text: &'a str,
@@ -108,11 +113,11 @@ impl<'a> Word<'a> {
 
     /// Whether this word names a user or a key, as `ann` does in `no cart for user ann`.
     fn is_named_user(&self) -> bool {
-        self.gap == " " && self.before[0] == "for" && is_among(self.before[1], "key user customer tenant")
+        self.gap == " " && self.second_last == "for" && is_among(self.previous, "key user customer tenant")
     }
 
     fn is_error_code(&self) -> bool {
-        let name = last_part(self.before[1]);
+        let name = last_part(self.previous);
         let is_named = is_among(name, CODE_NAMES)
             || (is_among(name, "err error") && (self.gap.starts_with('=') || !self.after.starts_with(' ')));
         let goes_on =
@@ -127,10 +132,12 @@ impl<'a> Word<'a> {
 
     fn is_article(&self) -> bool {
         let next = self.after.strip_prefix(' ').map_or("", |next| &next[..length_of_word(next)]);
+        let is_key =
+            is_among(next, AFTER_KEYS) || next.ends_with("ed") || is_among(self.previous, DATA_NAMES);
         self.text.eq_ignore_ascii_case("a")
-            && (self.gap.ends_with(' ') || self.before[1].is_empty())
+            && (self.gap.ends_with(' ') || self.previous.is_empty())
             && next.starts_with(char::is_lowercase)
-            && !(is_among(next, AFTER_KEYS) || next.ends_with("ed") || is_among(self.before[1], DATA_NAMES))
+            && !is_key
     }
 
     /// Whether the word belongs to a value that varies, although its own spelling looks stable.
@@ -144,8 +151,7 @@ impl<'a> Word<'a> {
     }
 
     fn continues_random_id(&self) -> bool {
-        let previous = self.before[1];
-        let is_random = RANDOM_WORD_MIN <= previous.len() && previous.contains(char::is_alphabetic);
+        let is_random = RANDOM_WORD_MIN <= self.previous.len() && self.previous.contains(char::is_alphabetic);
         self.follows_mask && is_random && ["-", "_"].contains(&self.gap)
     }
 
@@ -161,30 +167,42 @@ impl<'a> Word<'a> {
     /// Whether the word is the padding of a large value, as in `7_32_kqx…`.
     fn is_padding(&self) -> bool {
         let is_number = |word: &str| word.parse::<u64>().is_ok();
-        self.gap == "_" && self.before.into_iter().all(is_number) && PADDING_MIN <= self.text.len()
+        self.gap == "_"
+            && is_number(self.second_last)
+            && is_number(self.previous)
+            && PADDING_MIN <= self.text.len()
     }
 
     /// If this word introduces data, as in `user "ann"`, returns where that data begins and ends in the text
     /// after the word.
     fn data_after(&self) -> Option<(usize, usize)> {
         let name = last_part(self.text);
-        let qualifier =
-            if name == self.text { self.before[1] } else { &self.text[..self.text.len() - name.len()] };
+        let is_compound = name != self.text;
+        let qualifier = if is_compound { &self.text[..self.text.len() - name.len()] } else { self.previous };
         // In `error: key "x"`, the first word says nothing about the second.
-        let is_qualified = (name != self.text || self.gap.len() == 1 || self.gap == "` ") && self.gap != ".";
+        let is_qualified = (is_compound || self.gap.len() == 1 || self.gap == "` ") && self.gap != ".";
         if !is_among(name, DATA_NAMES) || (is_qualified && is_among(qualifier, PROGRAM_QUALIFIERS)) {
             return None;
         }
-        let quoted = [" ", "=", ": ", "\":", "\": ", "': ", "(", " ("].iter().find_map(|separator| {
+        let (start, value) = self.quoted_value().or_else(|| self.assigned_value())?;
+        let is_single_word = !value.is_empty() && !value.contains(' ') && !value.starts_with(['=', '[']);
+        is_single_word.then_some((start, start + value.len()))
+    }
+
+    /// The value in quotes that follows the word, and its offset in `after`.
+    fn quoted_value(&self) -> Option<(usize, &'a str)> {
+        [" ", "=", ": ", "\":", "\": ", "': ", "(", " ("].iter().find_map(|separator| {
             let rest = self.after.strip_prefix(separator)?;
             let quote = ["\"", "'", "`", "\\\""].into_iter().find(|quote| rest.starts_with(quote))?;
-            Some((separator.len() + quote.len(), rest[quote.len()..].split_once(quote)?.0))
-        });
-        let assigned =
-            || Some((1, self.after.strip_prefix('=')?.split([' ', ',', ';', ')', '}', '"']).next()?));
-        let (start, value) = quoted.or_else(assigned)?;
-        (!value.is_empty() && !value.contains(' ') && !value.starts_with(['=', '[']))
-            .then_some((start, start + value.len()))
+            let (value, _) = rest[quote.len()..].split_once(quote)?;
+            Some((separator.len() + quote.len(), value))
+        })
+    }
+
+    /// The value in `word=value`, and its offset in `after`.
+    fn assigned_value(&self) -> Option<(usize, &'a str)> {
+        let value = self.after.strip_prefix('=')?.split([' ', ',', ';', ')', '}', '"']).next()?;
+        Some(("=".len(), value))
     }
 }
 
@@ -225,29 +243,30 @@ fn last_part(name: &str) -> &str {
 /// kept, because they distinguish bugs, as `/data/wal` and `/data/index` do.
 fn without_folders_and_mail(text: &str, masks: Masks) -> String {
     let is_end = |c: char| c.is_whitespace() || "\"'`()[]{}<>=,;".contains(c);
-    String::from_iter(text.split_inclusive(is_end).flat_map(|piece| {
+    let mut result = String::new();
+    for piece in text.split_inclusive(is_end) {
         let (word, end) = piece.split_at(piece.trim_end_matches(is_end).len());
-        let domain = word.split_once('@').map_or("", |(_, domain)| domain);
         // In a language without spaces, the words around an address would be masked along with it.
         let is_sentence = masks == Masks::Current && word.contains(is_non_latin);
-        if !is_sentence
-            && !word.contains(['/', ':'])
-            && domain.contains('.')
-            && domain.ends_with(char::is_alphabetic)
-        {
-            return ["#", end];
-        }
-        let Some(path) = word.trim_start_matches("file://").strip_prefix('/') else { return [word, end] };
-        let top = path.split('/').next().unwrap_or(path);
-        let name = path.rsplit('/').next().unwrap_or(path);
-        let extension = name
-            .split(':')
-            .next()
-            .and_then(|file| file.rsplit_once('.'))
-            .map_or("", |(_, extension)| extension);
-        let differs = is_among(top, MACHINE_FOLDERS) || is_among(extension, SOURCE_EXTENSIONS);
-        [if differs && !name.is_empty() { name } else { word }, end]
-    }))
+        let kept = if !is_sentence && is_email_address(word) { "#" } else { without_machine_folders(word) };
+        result.extend([kept, end]);
+    }
+    result
+}
+
+fn is_email_address(word: &str) -> bool {
+    let Some((_, domain)) = word.split_once('@') else { return false };
+    !word.contains(['/', ':']) && domain.contains('.') && domain.ends_with(char::is_alphabetic)
+}
+
+fn without_machine_folders(word: &str) -> &str {
+    let Some(path) = word.trim_start_matches("file://").strip_prefix('/') else { return word };
+    let top = path.split('/').next().unwrap_or(path);
+    let name = path.rsplit('/').next().unwrap_or(path);
+    let extension =
+        name.split(':').next().and_then(|file| file.rsplit_once('.')).map_or("", |(_, extension)| extension);
+    let differs = is_among(top, MACHINE_FOLDERS) || is_among(extension, SOURCE_EXTENSIONS);
+    if differs && !name.is_empty() { name } else { word }
 }
 
 /// `[node#, node#, node#]` becomes `[node#]`, because the length of a list varies too.

@@ -25,23 +25,22 @@ pub(super) fn without_names(text: &str, context: Context<'_>, masks: Masks) -> S
     let mut result = String::new();
     let mut rest = text;
     while let Some(first) = rest.chars().next() {
-        // A name is described by the length of the marks on each side of it, and its own length.
+        // The range of the name in `rest`, without its quotes or brackets.
         let name = match first {
             '[' | '{' if context != Context::None => {
-                fields_of_object(&result, rest).map(|length| (1, length))
+                fields_of_object(&result, rest).map(|length| 1..1 + length)
             }
             _ if result.ends_with(is_in_name) => None,
-            '"' | '\'' => quoted_name(&result, rest, context).map(|length| (1, length)),
-            _ if is_in_name(first) => bare_name(&result, rest, context).map(|length| (0, length)),
+            '"' | '\'' => quoted_name(&result, rest, context).map(|length| 1..1 + length),
+            _ if is_in_name(first) => bare_name(&result, rest, context).map(|length| 0..length),
             _ => None,
         };
         // These rules take any text without spaces for one name, but in Chinese or Japanese that can be the whole error.
-        let is_latin =
-            |(marks, length): &(usize, usize)| !rest[*marks..marks + length].contains(is_non_latin);
-        match name.filter(|name| masks == Masks::Released || is_latin(name)) {
-            Some((marks, length)) => {
-                let (inner, after) = rest.split_at(length + 2 * marks);
-                result.extend([&inner[..marks], "#", &inner[marks + length..]]);
+        match name.filter(|name| masks == Masks::Released || !rest[name.clone()].contains(is_non_latin)) {
+            Some(name) => {
+                let opening = &rest[..name.start];
+                let (closing, after) = rest[name.end..].split_at(opening.len());
+                result.extend([opening, "#", closing]);
                 rest = after;
             }
             None => {

@@ -13,6 +13,10 @@ const ACRONYM_MAX: usize = 5;
 /// The minimum total number of letters in the words of an identifier.
 const LETTERS_MIN: usize = 6;
 
+/// A pronounceable word has at least this many letters, and at most this many consonants in a row.
+const WORD_LETTERS_MIN: usize = 3;
+const WORD_CONSONANTS_MAX: usize = 4;
+
 /// Whether a character is a letter of another script. The micro sign is not, because it belongs to units such as `12µs`.
 pub fn is_non_latin(character: char) -> bool {
     let is_latin = matches!(character, '\0'..='\u{2ff}' | '\u{1e00}'..='\u{1eff}');
@@ -61,7 +65,9 @@ fn is_acronym(part: &str) -> bool {
 
 fn is_word(part: &str) -> bool {
     let has_small_letters = part.bytes().skip(1).all(|byte| byte.is_ascii_lowercase());
-    let is_pronounceable = 3 <= part.len() && longest_consonants(part) < part.len().min(5);
+    let consonants = longest_consonants(part);
+    let has_vowel = consonants < part.len();
+    let is_pronounceable = WORD_LETTERS_MIN <= part.len() && has_vowel && consonants <= WORD_CONSONANTS_MAX;
     has_small_letters
         && part.starts_with(char::is_alphabetic)
         && (is_pronounceable || is_among(part, SHORT_WORDS))

@@ -1,6 +1,7 @@
 //! Decides by its spelling whether a word varies between runs.
 
 use super::is_among;
+use std::ops::RangeInclusive;
 
 pub(super) const CALENDAR: &str =
     "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec Mon Tue Wed Thu Fri Sat Sun UTC GMT AM PM";
@@ -30,6 +31,17 @@ const RANDOM_HUMP_DISTANCE_MAX: usize = 5;
 /// A word that starts with `tmp` is the name of a temporary file if it is this long.
 const TEMPORARY_NAME_MIN: usize = 9;
 
+/// The number of digits in a code such as `E0432`.
+const ERROR_CODE_DIGITS: RangeInclusive<usize> = 3..=5;
+
+/// In the name of a type, a number has at most this many digits, and at least this many letters follow it.
+const TYPE_DIGITS_MAX: usize = 3;
+const TYPE_ENDING_MIN: usize = 5;
+
+/// A name before a number has at least this many letters, and at most this many consonants in a row.
+const NAME_LETTERS_MIN: usize = 4;
+const NAME_CONSONANTS_MAX: usize = 3;
+
 /// The part of a word that does not vary between runs. That may be all of it, nothing, or a prefix such as
 /// `worker` in `worker3`.
 pub(super) fn stable_part(word: &str) -> &str {
@@ -39,14 +51,16 @@ pub(super) fn stable_part(word: &str) -> &str {
     };
     let (name, rest) = word.split_at(first_digit);
     let after_digits = rest.trim_start_matches(is_digit);
+    let digits = rest.len() - after_digits.len();
     let is_error_code =
-        ["E", "ERR"].contains(&name) && after_digits.is_empty() && (3..=5).contains(&rest.len());
+        ["E", "ERR"].contains(&name) && after_digits.is_empty() && ERROR_CODE_DIGITS.contains(&digits);
     // The name of a type may contain a short number, as in `Http2Exception`.
-    let is_type = rest.len() <= after_digits.len() + 3
-        && is_camel_case(name)
-        && 5 <= after_digits.len()
+    let is_type = is_camel_case(name)
+        && digits <= TYPE_DIGITS_MAX
+        && TYPE_ENDING_MIN <= after_digits.len()
+        && is_camel_case(after_digits)
         && !is_hexadecimal(word);
-    if is_error_code || (is_type && is_camel_case(after_digits)) || is_among(word, TERMS) {
+    if is_error_code || is_type || is_among(word, TERMS) {
         word
     } else if after_digits.is_empty() && is_name(name) && !KEY_STARTS.contains(&name) {
         name
@@ -91,9 +105,9 @@ fn is_random(word: &str) -> bool {
 
 /// Whether the letters before a number look like a name that a programmer chose.
 fn is_name(letters: &str) -> bool {
-    4 <= letters.len()
+    NAME_LETTERS_MIN <= letters.len()
         && is_camel_case(letters)
-        && longest_consonants(letters) <= 3
+        && longest_consonants(letters) <= NAME_CONSONANTS_MAX
         && !is_hexadecimal(letters)
 }
 

@@ -24,11 +24,16 @@ pub(super) fn reports(lines: &[&str], nesting: usize) -> Vec<Mistake> {
             at += length;
             continue;
         }
-        let has_finding = || found.iter().any(|it| it.kind == MistakeKind::Finding);
+        // A summary only counts if no finding came before it.
+        let first_summary = || {
+            let summary = summary_of_finding(lines[at])?;
+            let has_finding = found.iter().any(|earlier| earlier.kind == MistakeKind::Finding);
+            if has_finding { None } else { Some(summary) }
+        };
         let forms = [data_race, sanitizer_finding, undefined_behavior, rust_panic, go_panic, exception];
         let report = in_fields(lines[at], nesting)
             .or_else(|| forms.iter().find_map(|form| form(lines, at)))
-            .or_else(|| summary_of_finding(lines[at]).filter(|_| !has_finding()))
+            .or_else(first_summary)
             .or_else(|| failed_assertion(lines[at]))
             .or_else(|| recovery_without_stack(lines, at));
         found.extend(report.map(|report| Mistake { line: at, ..report }));
@@ -37,6 +42,7 @@ pub(super) fn reports(lines: &[&str], nesting: usize) -> Vec<Mistake> {
     found
 }
 
+/// `reports` fills in the line.
 fn finding(phrase: &'static str, message: &str, site: Option<Site>) -> Mistake {
     let message = message.trim().to_owned();
     Mistake { line: 0, kind: MistakeKind::Finding, phrase, message, site, reason: String::new() }
@@ -53,7 +59,7 @@ fn panic_or_crash(message: &str, reason: String, site: Site) -> Mistake {
 }
 
 /// Whether the text at `offset` is neither in quotes nor announced as someone's data. That is enough if a stack follows.
-fn is_plain(line: &str, offset: usize) -> bool {
+fn is_outside_data(line: &str, offset: usize) -> bool {
     !quotes(line).iter().any(|quote| quote.range.contains(&offset))
         && content_after(&line[..offset]) != Content::Data
 }
@@ -68,9 +74,9 @@ fn in_fields(line: &str, nesting: usize) -> Option<Mistake> {
         reports(&lines, nesting + 1).into_iter().next()
     })?;
     let fields =
-        quotes(line).into_iter().filter(|it| matches!(it.content, Content::Error | Content::Message));
+        quotes(line).into_iter().filter(|quote| matches!(quote.content, Content::Error | Content::Message));
     let others =
-        Vec::from_iter(fields.map(|it| it.text(line)).filter(|text| !text.contains('\n'))).join(": ");
+        Vec::from_iter(fields.map(|quote| quote.text(line)).filter(|text| !text.contains('\n'))).join(": ");
     if report.message.is_empty() {
         report.message.clone_from(&others);
     }
@@ -93,13 +99,13 @@ fn sanitizer_finding(lines: &[&str], at: usize) -> Option<Mistake> {
     let rest = &lines[at + 1..];
     let has_stack = rest.iter().take(HEADER_LINES_MAX).any(|line| line.contains("#0 "));
     let before_process =
-        start.strip_suffix("==").and_then(|it| it.trim_end_matches(char::is_numeric).strip_suffix("=="));
+        start.strip_suffix("==").and_then(|text| text.trim_end_matches(char::is_numeric).strip_suffix("=="));
     let has_process = before_process.is_some() || line.contains(" (pid=");
     let start = before_process.unwrap_or(start);
-    let is_own = has_stack && is_plain(line, start.len())
-        || has_process && own_words(line, start.len(), &before[start.len()..]).is_some();
+    let is_from_program = (has_stack && is_outside_data(line, start.len()))
+        || (has_process && own_words(line, start.len(), &before[start.len()..]).is_some());
     let message = native::without_details(&line[label.len()..]);
-    is_own.then(|| finding("sanitizer finding", message, native::site_of_finding(rest)))
+    is_from_program.then(|| finding("sanitizer finding", message, native::site_of_finding(rest)))
 }
 
 /// The last line of a finding, which is all that remains if the rest went elsewhere.
@@ -113,7 +119,7 @@ fn summary_of_finding(line: &str) -> Option<Mistake> {
 fn undefined_behavior(lines: &[&str], at: usize) -> Option<Mistake> {
     let line = lines[at];
     let (before, _) = line.split_once(UNDEFINED_BEHAVIOR)?;
-    let position = before.rsplit([' ', '"', '\'', '=']).next().filter(|it| native::is_position(it))?;
+    let position = before.rsplit([' ', '"', '\'', '=']).next().filter(|word| native::is_position(word))?;
     let words = own_words(line, before.len() - position.len(), position)?;
     let (_, message) = words.split_once(position)?;
     let place =
@@ -125,15 +131,20 @@ fn rust_panic(lines: &[&str], at: usize) -> Option<Mistake> {
     let line = lines[at];
     let offset = line.find(rust::PANICKED_AT.trim_start())?;
     let site = rust::site(&line[offset..])?;
-    let is_whole_line = line.ends_with(':') && is_plain(line, offset);
-    let words = match line.starts_with("thread '") || is_whole_line {
-        true => line.to_owned(),
-        false => own_words(line, offset, rust::PANICKED_AT.trim_start())?,
+    let is_from_runtime =
+        line.starts_with("thread '") || (line.ends_with(':') && is_outside_data(line, offset));
+    let words = if is_from_runtime {
+        line.to_owned()
+    } else {
+        own_words(line, offset, rust::PANICKED_AT.trim_start())?
     };
     let mut below = lines[at + 1..].iter().copied();
     let message = match rust::message_in_line(&words) {
         Some(message) => message,
-        None => below.next().filter(|_| is_whole_line || line.starts_with("thread '")).unwrap_or(&words),
+        None => match below.next() {
+            Some(next_line) if is_from_runtime => next_line,
+            _ => &words,
+        },
     };
     // `assert_eq!` prints its values on lines of their own.
     let details = below.take(MESSAGE_LINES_MAX).take_while(|line| line.starts_with(' '));
@@ -148,7 +159,8 @@ fn go_panic(lines: &[&str], at: usize) -> Option<Mistake> {
     let neighbors = || above.into_iter().chain(lines.get(stack.end).copied());
     let message = neighbors().find(|line| reports_catching(line)).or(neighbors().next()).unwrap_or_default();
     let site = go::site(&lines[stack.clone()])?;
-    Some(panic_or_crash(go::without_header(message), go::without_header(message).to_owned(), site))
+    let message = go::without_header(message);
+    Some(panic_or_crash(message, message.to_owned(), site))
 }
 
 /// `recovered from panic: …`. Gin prints the message on the next line.
@@ -156,28 +168,34 @@ fn recovery_without_stack(lines: &[&str], at: usize) -> Option<Mistake> {
     let line = lines[at];
     let (offset, phrase) = RECOVERIES.into_iter().find_map(|phrase| Some((line.find(phrase)?, phrase)))?;
     let after = &line[offset + phrase.len()..];
-    let is_field = after.starts_with('"') && quotes(line).iter().any(|it| it.content == Content::Error);
+    let is_field = after.starts_with('"') && quotes(line).iter().any(|quote| quote.content == Content::Error);
+    // The phrases lack their first letter, which may be a capital.
     let start = line[..offset].strip_suffix(char::is_alphabetic)?.len();
-    let is_own = own_words(line, start, &line[start..offset + phrase.len()]).is_some();
-    if !is_own || !after.starts_with(':') && !is_field {
+    let is_from_program = own_words(line, start, &line[start..offset + phrase.len()]).is_some();
+    let introduces_message = after.starts_with(':') || is_field;
+    if !is_from_program || !introduces_message {
         return None;
     }
     let below = &lines[at + 1..];
     let has_stack =
-        (0..below.len().min(MESSAGE_LINES_MAX)).any(|it| go::stack_around_panic(below, it).is_some());
-    let message = match below.first().filter(|_| after == ":") {
-        Some(next) => next,
-        None => go::without_header(line),
+        (0..below.len().min(MESSAGE_LINES_MAX)).any(|index| go::stack_around_panic(below, index).is_some());
+    let is_message_below = after == ":";
+    let message = match below.first() {
+        Some(next) if is_message_below => next,
+        _ => go::without_header(line),
     };
-    let says_what = after == ":" || after.contains(char::is_alphabetic);
-    (says_what && !has_stack).then(|| panic(message, message.to_owned(), None))
+    let has_message = is_message_below || after.contains(char::is_alphabetic);
+    (has_message && !has_stack).then(|| panic(message, message.to_owned(), None))
 }
 
 /// A traceback of a failed assertion, or of any exception that ended a thread, a task or a worker process.
 fn of_python(exception: &Exception<'_>, lines: &[&str], at: usize, length: usize) -> Option<Mistake> {
     let above = &lines[at.saturating_sub(HEADER_LINES_MAX)..at];
-    let has_ended_task =
-        above.iter().rev().take_while(|it| !it.starts_with(' ')).any(|it| python::announces_lost_task(it));
+    let has_ended_task = above
+        .iter()
+        .rev()
+        .take_while(|line| !line.starts_with(' '))
+        .any(|line| python::announces_lost_task(line));
     let is_uncaught = has_ended_task || python::has_ended_thread(&exception.stack);
     let report = of_exception(exception, is_uncaught, &lines[at..at + length])?;
     Some(Mistake { line: at, ..report })
@@ -185,10 +203,17 @@ fn of_python(exception: &Exception<'_>, lines: &[&str], at: usize, length: usize
 
 /// `lines` are those of the exception, with its causes.
 fn of_exception(outer: &Exception<'_>, is_uncaught: bool, lines: &[&str]) -> Option<Mistake> {
-    let inner = outer.assertion().or(is_uncaught.then(|| outer.first_member().unwrap_or(outer)))?;
+    let inner = match outer.assertion() {
+        Some(assertion) => assertion,
+        None if is_uncaught => outer.first_member().unwrap_or(outer),
+        None => return None,
+    };
     let site = site_of_stack(outer.stack_of(inner));
-    let is_reported = outer.mistake().is_some() || python::asks_to_stop(inner.message);
-    (!is_reported).then(|| panic(inner.message, with_causes(inner.message, lines), site))
+    // An exception such as `KeyError` is found by its phrase instead.
+    if outer.mistake().is_some() || python::asks_to_stop(inner.message) {
+        return None;
+    }
+    Some(panic(inner.message, with_causes(inner.message, lines), site))
 }
 
 /// An exception that ended a Java thread, or an `AssertionError` in any language, with or without its stack.
@@ -197,17 +222,22 @@ fn exception(lines: &[&str], at: usize) -> Option<Mistake> {
     let rest = &lines[at + 1..];
     if let Some(uncaught) = jvm::uncaught_exception(line, rest) {
         let (exception, length) = Exception::below(uncaught.message, &lines[at..]);
-        return of_exception(&exception, true, &lines[at..at + length]);
+        let is_uncaught = true;
+        return of_exception(&exception, is_uncaught, &lines[at..at + length]);
     }
     let offset = line.find(ASSERTION_ERROR)?;
     let after = &line[offset + ASSERTION_ERROR.len()..];
     // Node.js shows the values that differ between the message and the stack.
     let gap = if after.starts_with(" [ERR_ASSERTION]") { MESSAGE_LINES_MAX } else { 1 };
-    let frames = rest.iter().take(gap).position(|line| is_at_frame(line)).map_or(&[][..], |it| &rest[it..]);
+    let frames =
+        rest.iter().take(gap).position(|line| is_at_frame(line)).map_or(&[][..], |first| &rest[first..]);
     let stack = &frames[..frames.iter().take_while(|line| is_at_frame(line)).count()];
-    let message = match !stack.is_empty() && is_plain(line, offset) {
-        true => line[offset..].to_owned(),
-        false => own_words(line, offset, ASSERTION_ERROR).filter(|_| !python::describes_task(line))?,
+    let message = if !stack.is_empty() && is_outside_data(line, offset) {
+        line[offset..].to_owned()
+    } else if python::describes_task(line) {
+        return None;
+    } else {
+        own_words(line, offset, ASSERTION_ERROR)?
     };
     Some(panic(&message, message.clone(), site_of_stack(stack)))
 }
@@ -216,7 +246,8 @@ fn exception(lines: &[&str], at: usize) -> Option<Mistake> {
 fn failed_assertion(line: &str) -> Option<Mistake> {
     let assertion = native::failed_assertion(line, &[])?;
     let offset = line.len() - assertion.message.len();
-    let is_own =
-        offset == 0 || assertion.place.is_some() && is_plain(line, offset) && line.ends_with("failed.");
-    is_own.then(|| panic(assertion.message, assertion.message.to_owned(), assertion.place.map(Site::at)))
+    let is_from_program = offset == 0
+        || (assertion.place.is_some() && is_outside_data(line, offset) && line.ends_with("failed."));
+    is_from_program
+        .then(|| panic(assertion.message, assertion.message.to_owned(), assertion.place.map(Site::at)))
 }

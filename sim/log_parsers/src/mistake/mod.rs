@@ -62,16 +62,16 @@ impl Mistake {
     /// Whether this report, which was found by its form, is about a mistake that was found by its phrase.
     fn repeats(&self, other: &Self) -> bool {
         let places = self.site.as_ref().zip(other.site.as_ref());
-        self.line == other.line
-            || (self.message.contains(other.phrase) && other.site.is_none())
-            || (places.is_some_and(|(one, other)| one.place == other.place)
-                && (other.is_certain() || !self.is_certain()))
+        let has_same_place = places.is_some_and(|(one, other)| one.place == other.place);
+        let is_more_certain = self.is_certain() && !other.is_certain();
+        let has_same_phrase = self.message.contains(other.phrase) && other.site.is_none();
+        self.line == other.line || has_same_phrase || (has_same_place && !is_more_certain)
     }
 }
 
 /// Finds the mistakes in these lines, none of which may be blank.
 pub fn mistakes(lines: &[&str]) -> Vec<Mistake> {
-    let mut found = Search { lines, nesting: 0, floor: 0 }.all();
+    let mut found = Search { lines, nesting: 0, first_unclaimed: 0 }.all();
     let mut of_forms = forms::reports(lines, 0);
     of_forms.retain(|report| !found.iter().any(|known| report.repeats(known)));
     found.append(&mut of_forms);
@@ -83,7 +83,7 @@ struct Search<'a> {
     /// How many fields these lines are inside.
     nesting: usize,
     /// The lines before this one belong to an earlier mistake.
-    floor: usize,
+    first_unclaimed: usize,
 }
 
 impl Search<'_> {
@@ -143,19 +143,24 @@ impl Search<'_> {
         if of_fields.is_some() {
             return of_fields;
         }
-        let above = &self.lines[self.floor.min(at)..at];
+        let above = &self.lines[self.first_unclaimed.min(at)..at];
         let of_rust =
             above.last().filter(|line| rust::announces_message(line)).and_then(|line| rust::site(line));
         let below = go::stack_below(&self.lines[at..]);
-        // `debug.PrintStack` may come before the message.
-        let site = of_rust.or_else(|| go::site(go::stack_above(above)).filter(|_| is_own_words));
+        let site = match of_rust {
+            // `debug.PrintStack` may come before the message.
+            None if is_own_words => go::site(go::stack_above(above)),
+            site => site,
+        };
         if site.is_some() {
-            self.floor = at + 1;
+            self.first_unclaimed = at + 1;
             return site;
         }
-        self.floor = self.floor.max(at + below.len());
-        let of_line = || rust::site(line).or_else(|| native::site(&self.lines[at..], offset));
-        go::site(below).or_else(|| of_line().filter(|_| is_own_words))
+        self.first_unclaimed = self.first_unclaimed.max(at + below.len());
+        match go::site(below) {
+            None if is_own_words => rust::site(line).or_else(|| native::site(&self.lines[at..], offset)),
+            site => site,
+        }
     }
 
     /// An exception in one of the line's fields, or one that the line names without a stack.
@@ -178,7 +183,8 @@ impl Search<'_> {
                 site = site.or_else(|| site_of_stack(&lines));
                 continue;
             }
-            let search = Search { lines: &lines, nesting: self.nesting + 1, floor: 0 };
+            let search = Search { lines: &lines, nesting: self.nesting + 1, first_unclaimed: 0 };
+            // Prefer a mistake with a site.
             let inner = search.all().into_iter().min_by_key(|mistake| mistake.site.is_none());
             // Some loggers put the cause into a field of its own.
             let is_wrapper = line.contains("cause\"") && is_connection_error(line);

@@ -9,10 +9,14 @@ const BINARY: &str = "a Go test binary";
 
 /// `go test -json` wraps each line of its usual output.
 pub(super) fn unwrapped(line: &str) -> Cow<'_, str> {
-    let event = line.starts_with("{\"").then(|| serde_json::from_str::<Value>(line).ok()).flatten();
-    let text =
-        event.as_ref().and_then(|event| event["Output"].as_str().filter(|_| event["Action"] == "output"));
-    text.map_or(line.into(), |text| text.to_owned().into())
+    if line.starts_with("{\"")
+        && let Ok(event) = serde_json::from_str::<Value>(line)
+        && event["Action"] == "output"
+        && let Some(text) = event["Output"].as_str()
+    {
+        return text.to_owned().into();
+    }
+    line.into()
 }
 
 pub(super) fn summaries<'a>(lines: impl Iterator<Item = &'a str>) -> Vec<Summary> {
@@ -23,16 +27,18 @@ pub(super) fn summaries<'a>(lines: impl Iterator<Item = &'a str>) -> Vec<Summary
     for line in lines.map(str::trim_start) {
         if let Some(test) = single_test(line) {
             tests = tests.with(test);
-        } else if line == "PASS" || line == "FAIL" && 0 < tests.failed {
+        } else if line == "PASS" || (line == "FAIL" && 0 < tests.failed) {
             let tests = std::mem::take(&mut tests);
             let tally = if line == "PASS" { as_passed(tests) } else { tests };
-            all.extend(verdict.replace(tally).map(|earlier| Summary::named(BINARY, earlier)));
+            if let Some(earlier) = verdict.replace(tally) {
+                all.push(Summary::named(BINARY, earlier));
+            }
         } else if let Some((result @ ("ok  " | "FAIL" | "?   "), rest)) = line.split_once('\t') {
             let tests = std::mem::take(&mut tests);
             let tests = verdict.take().unwrap_or(tests);
             let tally = match result {
                 "FAIL" => TestTally { failed: tests.failed.max(1), has_summary: true, ..tests },
-                _ if rest.contains("[no test") => TestTally::of(0, 0, 0),
+                _ if rest.contains("[no test") => TestTally::no_tests(),
                 // With `-v`, Go replays the lines of single tests from its cache too.
                 _ if rest.contains("\t(cached)") => TestTally::of_cache(),
                 _ => as_passed(tests),
@@ -40,16 +46,21 @@ pub(super) fn summaries<'a>(lines: impl Iterator<Item = &'a str>) -> Vec<Summary
             all.push(Summary::named(rest.split_whitespace().next().unwrap_or_default(), tally));
         }
     }
-    let unfinished = tests.has_summary.then_some(tests);
-    all.extend(verdict.into_iter().chain(unfinished).map(|tally| Summary::named(BINARY, tally)));
+    if let Some(verdict) = verdict {
+        all.push(Summary::named(BINARY, verdict));
+    }
+    // These tests got no verdict before the output ended.
+    if tests.has_summary {
+        all.push(Summary::named(BINARY, tests));
+    }
     all
 }
 
 fn single_test(line: &str) -> Option<TestTally> {
     match line.strip_prefix("--- ")?.split_once(": ")?.0 {
-        "PASS" => Some(TestTally::of(1, 0, 0)),
-        "FAIL" => Some(TestTally::of(0, 1, 0)),
-        "SKIP" => Some(TestTally::of(0, 0, 1)),
+        "PASS" => Some(TestTally::passed(1)),
+        "FAIL" => Some(TestTally::failed(1)),
+        "SKIP" => Some(TestTally::skipped(1)),
         _ => None,
     }
 }

@@ -50,12 +50,29 @@ impl TestTally {
         Self { passed, failed, skipped, has_summary: true, ..Self::default() }
     }
 
+    /// A runner that was recognized, but ran nothing.
+    fn no_tests() -> Self {
+        Self::of(0, 0, 0)
+    }
+
+    fn passed(count: u64) -> Self {
+        Self::of(count, 0, 0)
+    }
+
+    fn failed(count: u64) -> Self {
+        Self::of(0, count, 0)
+    }
+
+    fn skipped(count: u64) -> Self {
+        Self::of(0, 0, count)
+    }
+
     fn of_cache() -> Self {
-        Self { cached: 1, ..Self::of(0, 0, 0) }
+        Self { cached: 1, ..Self::no_tests() }
     }
 
     fn of_unlisted_tests() -> Self {
-        Self { hides_skips: true, ..Self::of(1, 0, 0) }
+        Self { hides_skips: true, ..Self::passed(1) }
     }
 
     fn sum<'a>(summaries: impl Iterator<Item = &'a Summary>) -> Self {
@@ -87,12 +104,17 @@ impl Summary {
         Self { tally, subject: subject.to_owned(), size: None }
     }
 
+    /// A line that was recognized, but adds no tests.
+    fn without_tests() -> Self {
+        Self::named("", TestTally::no_tests())
+    }
+
     fn repeats(&self, earlier: &Self) -> bool {
         self.subject == earlier.subject && (earlier.size.is_none() || self.size == earlier.size)
     }
 }
 
-/// Those of one format are in order.
+/// The summaries of all runners in the output. Those of one format are in the order in which they were printed.
 fn summaries(output: &str) -> Vec<Summary> {
     let output = without_colors(output);
     let lines = Vec::from_iter(output.lines().map(go::unwrapped));

@@ -49,10 +49,10 @@ impl Stream {
             ["Bail", "out!", ..] => self.has_bailed_out = true,
             ["#" | "ℹ", label, count] => {
                 let total = match (label, count.parse()) {
-                    ("pass", Ok(count)) => TestTally::of(count, 0, 0),
+                    ("pass", Ok(count)) => TestTally::passed(count),
                     _ if !self.totals.has_summary => return,
-                    ("fail" | "cancelled", Ok(count)) => TestTally::of(0, count, 0),
-                    ("skipped" | "skip", Ok(count)) => TestTally::of(0, 0, count),
+                    ("fail" | "cancelled", Ok(count)) => TestTally::failed(count),
+                    ("skipped" | "skip", Ok(count)) => TestTally::skipped(count),
                     _ => return,
                 };
                 self.totals = self.totals.with(total);
@@ -60,7 +60,7 @@ impl Stream {
             _ => match plan_in(line) {
                 Some(0) => {
                     self.plan = Some(0);
-                    self.tally = self.tally.with(TestTally::of(0, 0, has_directive(line, "skip").into()));
+                    self.tally = self.tally.with(TestTally::skipped(has_directive(line, "skip").into()));
                 }
                 plan => self.plan = plan.or(self.plan),
             },
@@ -68,16 +68,18 @@ impl Stream {
     }
 
     fn add_test(&mut self, line: &str, is_ok: bool, number: Option<&&str>) {
-        let is_planned = has_directive(line, "todo");
-        let test = match is_ok || is_planned {
-            _ if has_directive(line, "skip") => TestTally::of(0, 0, 1),
-            true => TestTally::of(1, 0, 0),
-            false => TestTally::of(0, 1, 0),
+        let is_expected_to_fail = has_directive(line, "todo");
+        let test = if has_directive(line, "skip") {
+            TestTally::skipped(1)
+        } else if is_ok || is_expected_to_fail {
+            TestTally::passed(1)
+        } else {
+            TestTally::failed(1)
         };
         if number.is_none_or(|number| number.parse::<u64>().is_err()) {
-            // `prove -v` ends each file with a bare `ok`.
-            if !is_indented(line) && self.plan.is_none_or(|plan| self.count + self.unnumbered.total() < plan)
-            {
+            // Ignore anything beyond the plan, because `prove -v` ends each file with a bare `ok`.
+            let is_within_plan = self.plan.is_none_or(|plan| self.count + self.unnumbered.total() < plan);
+            if !is_indented(line) && is_within_plan {
                 self.unnumbered = self.unnumbered.with(test);
             }
         } else if is_indented(line) {
@@ -91,14 +93,15 @@ impl Stream {
     }
 
     fn summary(self) -> Option<Summary> {
-        let unnumbered =
-            self.plan.filter(|plan| self.count < *plan).map(|_| self.unnumbered).unwrap_or_default();
+        let plans_more = self.plan.is_some_and(|plan| self.count < plan);
+        let unnumbered = if plans_more { self.unnumbered } else { TestTally::default() };
         let count = self.count + unnumbered.total();
+        let has_stopped_early = 0 < count && self.plan.is_some_and(|plan| count < plan);
         let mut tally = self.tally.with(self.nested).with(unnumbered);
         if self.totals.has_summary {
             tally = self.totals;
-        } else if self.has_bailed_out || 0 < count && self.plan.is_some_and(|plan| count < plan) {
-            return Some(Summary::named("TAP", tally.with(TestTally::of(0, 1, 0))));
+        } else if self.has_bailed_out || has_stopped_early {
+            return Some(Summary::named("TAP", tally.with(TestTally::failed(1))));
         }
         tally.has_summary.then(|| Summary::counted("TAP", tally))
     }

@@ -47,12 +47,7 @@ pub(super) fn summaries<'a>(lines: impl Iterator<Item = &'a str>) -> Vec<Summary
             .or_else(|| with_labels_first(line, &words))
             .or_else(|| reader.on_several_lines(&words))
             .or_else(|| reader.with_numbers_first(&words))
-            .or_else(|| {
-                NO_TESTS
-                    .iter()
-                    .any(|start| line.starts_with(start))
-                    .then(|| Summary::named("", TestTally::of(0, 0, 0)))
-            });
+            .or_else(|| NO_TESTS.iter().any(|start| line.starts_with(start)).then(Summary::without_tests));
         reader.all.extend(found);
     }
     reader.all
@@ -62,6 +57,7 @@ impl Reader {
     /// `Ran 3 tests in 0.1s`, and then `OK (skipped=2)` or `FAILED (errors=1)`.
     fn unittest(&mut self, line: &str, words: &[&str]) -> Option<Summary> {
         self.unittest_passed += u64::from(line.ends_with(" ... ok"));
+        // A line of progress such as `..s.x` has a dot for each pass.
         if line.contains('s') && line.chars().all(|mark| ".sx".contains(mark)) {
             self.unittest_passed = line.matches('.').count() as u64;
         }
@@ -69,13 +65,16 @@ impl Reader {
             self.unittest_ran = count.parse().ok();
             return None;
         }
-        let ran = self
-            .unittest_ran
-            .take_if(|_| ["OK", "FAILED", "NO TESTS RAN"].iter().any(|it| line.starts_with(it)))?;
+        let is_verdict = ["OK", "FAILED", "NO TESTS RAN"].iter().any(|start| line.starts_with(start));
+        if !is_verdict {
+            return None;
+        }
+        let ran = self.unittest_ran.take()?;
         let number = |label| number_after(words, label).unwrap_or(0);
-        let failed = match line.starts_with("FAILED") {
-            true => number("failures").saturating_add(number("errors")).max(1),
-            false => 0,
+        let failed = if line.starts_with("FAILED") {
+            number("failures").saturating_add(number("errors")).max(1)
+        } else {
+            0
         };
         // A class or module that skips itself counts as skipped, but not as run.
         let shown = std::mem::take(&mut self.unittest_passed).min(ran);
@@ -98,7 +97,7 @@ impl Reader {
         {
             let summary = &mut self.all[self.open?];
             *summary = Summary::counted(TOTALS, summary.tally.with(tally_of(words)));
-            return Some(Summary::named("", TestTally::of(0, 0, 0)));
+            return Some(Summary::without_tests());
         }
         None
     }
@@ -121,17 +120,23 @@ impl Reader {
         let has_failures =
             counts.windows(2).any(|pair| pair[0].parse::<u64>().is_ok() && pair[1].starts_with("failure"));
         let is_count = [&PASSED[..], &FAILED, &SKIPPED, &["total", "deselected"]].concat().contains(&label);
-        if TESTS.contains(&label)
+        // A line such as `5 examples, 1 failure` states the total instead of the passes.
+        let starts_with_total = TESTS.contains(&label)
             && has_failures
-            && (!label.starts_with("run") || counts.contains(&"assertions"))
-        {
+            && (!label.starts_with("run") || counts.contains(&"assertions"));
+        let is_from_runner = has_heading || has_time_of_pytest(counts);
+        if starts_with_total {
             let others = tally.total().saturating_add(sum(counts, &["excluded"]));
             tally.passed = sum(counts, &TESTS).saturating_sub(others);
-        } else if !is_count || !has_heading && !has_time_of_pytest(counts) {
+        } else if !is_count {
+            return None;
+        } else if !is_from_runner {
             // Any script may print `12 total` or `95 passed, 5 failed`. Only a runner's summary can fail its command.
-            let is_list = counts.chunks(2).all(|pair| pair[0].starts_with(|it: char| it.is_ascii_digit()));
-            (is_count && is_list && tally.failed == 0 && counts.iter().any(|word| PASSED.contains(word)))
-                .then_some(())?;
+            let is_list = counts.chunks(2).all(|pair| pair[0].starts_with(|c: char| c.is_ascii_digit()));
+            let reports_success = tally.failed == 0 && counts.iter().any(|word| PASSED.contains(word));
+            if !is_list || !reports_success {
+                return None;
+            }
         }
         tally.failed = tally.failed.max(std::mem::take(&mut self.has_failed_file).into());
         let is_whole = !std::mem::take(&mut self.is_cut_short);
@@ -141,8 +146,10 @@ impl Reader {
 
 /// `prove`, Gradle's test tasks and Bazel's targets.
 fn verdict(line: &str, words: &[&str]) -> Option<Summary> {
-    let [passed, failed, skipped, empty] = [(1, 0, 0), (0, 1, 0), (0, 0, 1), (0, 0, 0)]
-        .map(|(passed, failed, skipped)| TestTally::of(passed, failed, skipped));
+    let passed = TestTally::passed(1);
+    let failed = TestTally::failed(1);
+    let skipped = TestTally::skipped(1);
+    let empty = TestTally::no_tests();
     if let ["Result", result] = words {
         let tally = match *result {
             "PASS" => TestTally::of_unlisted_tests(),
@@ -158,6 +165,7 @@ fn verdict(line: &str, words: &[&str]) -> Option<Summary> {
     {
         return Some(Summary::named(file, skipped));
     }
+    // Bazel: `//pkg:test PASSED in 0.1s`.
     if line.starts_with("//") {
         let (target, result) = line.split_once(' ')?;
         let tally = match super::words(result)[..] {
@@ -168,6 +176,7 @@ fn verdict(line: &str, words: &[&str]) -> Option<Summary> {
         };
         return Some(Summary::named(target, tally));
     }
+    // Gradle: `> Task :app:test FAILED`.
     let mut rest = line.strip_prefix("> Task :")?.split(' ');
     let path = rest.next()?;
     let task = path.rsplit(':').next()?;
@@ -201,8 +210,9 @@ fn with_labels_first(line: &str, words: &[&str]) -> Option<Summary> {
 
 /// `in 0.12s`, which for a minute or more is followed by `(0:01:05)`.
 fn has_time_of_pytest(counts: &[&str]) -> bool {
-    let is_time =
-        |word: &str| word.strip_suffix('s').is_some_and(|it| it.contains('.') && it.parse::<f64>().is_ok());
+    let is_time = |word: &str| {
+        word.strip_suffix('s').is_some_and(|seconds| seconds.contains('.') && seconds.parse::<f64>().is_ok())
+    };
     let ([numbers @ .., "in", time] | [numbers @ .., "in", time, _, _, _]) = counts else { return false };
     // A line of a log such as `3 failed orders in 0.5s` goes on with other words.
     is_time(time) && numbers.get(2).is_none_or(|next| next.parse::<u64>().is_ok())
