@@ -7,7 +7,7 @@
 use super::files::changes::{add_preexisting, new_inode};
 use super::files::inode::{Body, Directory, Inode, MountAccess};
 use super::files::layers::{self, LayerFile, ROOT_LAYER};
-use super::files::paths::{Lookup, Place, child, find, list, resolve};
+use super::files::paths::{FOLLOWS_LINK, Lookup, Place, child, find, list, resolve};
 use super::files::permissions::{set_owner, set_permissions};
 use super::files::shared_volumes;
 use super::files::volume::Volume;
@@ -27,6 +27,9 @@ use std::rc::Rc;
 /// The generated files in `/etc` that replace the originals even if the host has its own root.
 const NETWORK_FILES: [&[u8]; 4] = [b"hosts", b"hostname", b"resolv.conf", b"mtab"];
 
+/// The user and the group `root`.
+const SUPERUSER: Owner = [0; 2];
+
 /// Finds the layers of the root and of each mount. Call it before the disk is loaded.
 pub(super) fn find_layers(kernel: &mut Kernel, container: &Container, host: &HostStart) -> Result<()> {
     // This lookup is needed for an image too, so that a saved failure records the image's archive.
@@ -42,7 +45,9 @@ pub(super) fn find_layers(kernel: &mut Kernel, container: &Container, host: &Hos
             kernel.io.layers.tops.insert(layer_name(number, mount), layer);
         }
     }
-    host.machine.iter().for_each(|machine| kernel.io.layers.add_stored(&machine.origins));
+    if let Some(machine) = &host.machine {
+        kernel.io.layers.add_stored(&machine.origins);
+    }
     Ok(())
 }
 
@@ -69,6 +74,7 @@ fn real_layer(kernel: &mut Kernel, mut path: PathBuf) -> Result<LayerFile> {
 
 pub(super) fn root(kernel: &mut Kernel, disk: &Rc<Inode>) -> Result<Rc<Inode>> {
     let root = top_of_layer(kernel, disk, ROOT_LAYER)?;
+    // Forget its parent, so that `..` doesn't lead to the top directory of the disk.
     root.place.take();
     note_mount(kernel, &root, MountAccess::Writable);
     Ok(root)
@@ -84,26 +90,33 @@ fn top_of_layer(kernel: &mut Kernel, disk: &Rc<Inode>, name: &str) -> Result<Rc<
 /// Sets up the user, `/etc` and the mounts. Call it once paths can be resolved. The host ends if the system file's
 /// settings don't fit the root.
 pub(super) fn set_up(kernel: &mut Kernel, container: &Container, host: &HostStart) -> Result<()> {
-    kernel.users.first = Rc::new(Credentials::new([0; 2], Vec::new()));
+    // The setup runs as root until the user is known, and then as that user with root's capabilities.
+    kernel.users.first = Rc::new(Credentials::new(SUPERUSER, Vec::new()));
     let privileges = kernel.users.first.effective;
     let result = cover_etc(kernel);
-    blame(kernel, "/etc cannot be set up", result)?;
+    end_host_on_error(kernel, "/etc cannot be set up", result)?;
     let key = container.user.clone().unwrap_or_else(|| format!("{USER}:{USER}"));
     let (user, home) = account_of(kernel, &key)?;
     let mut privileged = user.clone();
     privileged.effective = privileges;
     kernel.users.first = Rc::new(privileged);
     // Without an image, the user owns the new directories, because only an image can arrange that beforehand.
-    let owner = if container.unpacked.is_some() { [0; 2] } else { user.owner() };
+    let owner = if container.unpacked.is_some() { SUPERUSER } else { user.owner() };
     add_mounts(kernel, container, host, owner)?;
-    let own = [("/data", 0o755), ("/tmp", 0o1777)].into_iter().filter(|_| container.unpacked.is_none());
-    for (path, mode) in own.chain(container.working_dir.as_deref().map(|path| (path, 0o755))) {
+    let mut directories = Vec::new();
+    if container.unpacked.is_none() {
+        directories.extend([("/data", 0o755), ("/tmp", 0o1777)]);
+    }
+    if let Some(path) = container.working_dir.as_deref() {
+        directories.push((path, 0o755));
+    }
+    for (path, mode) in directories {
         let result = make_directories(kernel, path.as_ref(), mode, owner);
-        blame(kernel, &format!("the directory {path} cannot be made"), result)?;
+        end_host_on_error(kernel, &format!("the directory {path} cannot be made"), result)?;
     }
     for path in container.uncovered_volumes() {
         let result = make_directories(kernel, &path, 0o755, owner);
-        blame(kernel, &format!("the image's volume {} cannot be made", path.display()), result)?;
+        end_host_on_error(kernel, &format!("the image's volume {} cannot be made", path.display()), result)?;
     }
     kernel.users.first = Rc::new(user);
     kernel.users.home = container.user.is_some().then_some(home);
@@ -114,18 +127,18 @@ pub(super) fn set_up(kernel: &mut Kernel, container: &Container, host: &HostStar
 pub(crate) fn account_of(kernel: &mut Kernel, key: &str) -> Result<(Credentials, String)> {
     let users = text_at(kernel, "/etc/passwd")?;
     let groups = text_at(kernel, "/etc/group")?;
-    accounts::look_up(key, &users, &groups).map_err(|text| end(kernel, text))
+    accounts::look_up(key, &users, &groups).map_err(|text| end_host(kernel, text))
 }
 
 /// Ends the host with the message `what` if `result` is an error number.
-fn blame<T>(kernel: &mut Kernel, what: &str, result: Result<T>) -> Result<T> {
+fn end_host_on_error<T>(kernel: &mut Kernel, what: &str, result: Result<T>) -> Result<T> {
     match result {
-        Err(Stop::Error(error)) => Err(end(kernel, format!("{what}: {error}"))),
+        Err(Stop::Error(error)) => Err(end_host(kernel, format!("{what}: {error}"))),
         other => other,
     }
 }
 
-fn end(kernel: &mut Kernel, text: String) -> Stop {
+fn end_host(kernel: &mut Kernel, text: String) -> Stop {
     kernel.output.end(Ending::Error(text));
     Errno::INVAL.into()
 }
@@ -134,12 +147,12 @@ fn end(kernel: &mut Kernel, text: String) -> Stop {
 fn cover_etc(kernel: &mut Kernel) -> Result<()> {
     let top = Inode::top_of(&Volume::scratch(ETC_DEVICE));
     etc::add_files(kernel, &top);
-    make_directories(kernel, "/etc".as_ref(), 0o755, [0; 2])?;
-    let made = find(kernel, top, b"etc", true)?;
-    let own = find(kernel, kernel.io.root(), b"/etc", true)?;
-    for (name, file) in made.directory()?.entries.take() {
+    make_directories(kernel, "/etc".as_ref(), 0o755, SUPERUSER)?;
+    let generated = find(kernel, top, b"etc", FOLLOWS_LINK)?;
+    let etc_of_root = find(kernel, kernel.io.root(), b"/etc", FOLLOWS_LINK)?;
+    for (name, file) in generated.directory()?.entries.take() {
         if kernel.machine.root == Path::new("/") || NETWORK_FILES.contains(&name.as_slice()) {
-            own.attach(&name, &file);
+            etc_of_root.attach(&name, &file);
             note_mount(kernel, &file, MountAccess::Writable);
         }
     }
@@ -149,7 +162,9 @@ fn cover_etc(kernel: &mut Kernel) -> Result<()> {
 /// Reads a text file. A missing file counts as empty.
 fn text_at(kernel: &mut Kernel, path: &str) -> Result<String> {
     const SIZE_MAX: usize = 16 << 20;
-    let Ok(inode) = find(kernel, kernel.io.root(), path.as_bytes(), true) else { return Ok(String::new()) };
+    let Ok(inode) = find(kernel, kernel.io.root(), path.as_bytes(), FOLLOWS_LINK) else {
+        return Ok(String::new());
+    };
     let bytes = match (inode.input(), inode.content()) {
         (Some(input), _) => input.read(kernel, 0, SIZE_MAX)?,
         (_, Ok(content)) => content.borrow().read(0, SIZE_MAX)?,
@@ -159,7 +174,7 @@ fn text_at(kernel: &mut Kernel, path: &str) -> Result<String> {
 }
 
 fn add_mounts(kernel: &mut Kernel, container: &Container, host: &HostStart, owner: Owner) -> Result<()> {
-    let is_new = host.machine.as_ref().is_none_or(|machine| machine.origins.is_empty());
+    let is_new_disk = host.machine.as_ref().is_none_or(|machine| machine.origins.is_empty());
     let mut tops = Vec::new();
     // Prepare all mounts before attaching any, so that a new volume is filled from the root and not from another mount.
     for (number, mount) in numbered_mounts(container) {
@@ -172,10 +187,13 @@ fn add_mounts(kernel: &mut Kernel, container: &Container, host: &HostStart, owne
             top_of_layer(kernel, &disk, &layer_name(number, mount))?
         } else if let Some(name) = &mount.volume {
             let name = volume_directory(name).into_bytes();
-            let top = child(kernel, &disk, &name)
-                .map_or_else(|| make_directory(kernel, &disk, &name, 0o755, owner), Ok)?;
-            let covered = find(kernel, kernel.io.root(), mount.target.as_bytes(), true).ok();
-            let is_blank = is_new && top.directory()?.entries.borrow().is_empty();
+            let top = match child(kernel, &disk, &name) {
+                Some(top) => top,
+                None => make_directory(kernel, &disk, &name, 0o755, owner)?,
+            };
+            // A new volume starts with a copy of the directory that it covers.
+            let covered = find(kernel, kernel.io.root(), mount.target.as_bytes(), FOLLOWS_LINK).ok();
+            let is_blank = is_new_disk && top.directory()?.entries.borrow().is_empty();
             if let Some(covered) = covered
                 && is_blank
                 && covered.is_directory()
@@ -196,10 +214,11 @@ fn add_mounts(kernel: &mut Kernel, container: &Container, host: &HostStart, owne
         };
         tops.push((mount, top));
     }
+    // Attach outer mounts first, so that they don't hide the ones inside them.
     tops.sort_by_key(|(mount, _)| Path::new(&mount.target).components().count());
     for (mount, top) in tops {
         let result = add_mount(kernel, mount, &top, owner);
-        blame(kernel, &format!("the mount at {} does not fit the root", mount.target), result)?;
+        end_host_on_error(kernel, &format!("the mount at {} does not fit the root", mount.target), result)?;
         kernel.io.mounts.push(top);
     }
     Ok(())
@@ -217,12 +236,16 @@ fn add_mount(kernel: &mut Kernel, mount: &Mount, top: &Rc<Inode>, owner: Owner) 
     let target = Path::new(&mount.target);
     make_directories(kernel, target.parent().unwrap_or(target), 0o755, owner)?;
     let place = place_of(kernel, target)?;
-    match place.inode.as_ref().map(|covered| covered.is_directory()) {
-        _ if place.is_dot() => return Err(Errno::INVAL.into()),
-        Some(true) if !top.is_directory() => return Err(Errno::ISDIR.into()),
-        Some(false) if top.is_directory() => return Err(Errno::NOTDIR.into()),
-        _ => place.directory.attach(&place.name, top),
+    if place.is_dot() {
+        return Err(Errno::INVAL.into());
     }
+    if let Some(covered) = &place.inode
+        && covered.is_directory() != top.is_directory()
+    {
+        let error = if covered.is_directory() { Errno::ISDIR } else { Errno::NOTDIR };
+        return Err(error.into());
+    }
+    place.directory.attach(&place.name, top);
     note_mount(kernel, top, if mount.read_only { MountAccess::ReadOnly } else { MountAccess::Writable });
     Ok(())
 }
@@ -242,8 +265,11 @@ fn fill_volume(kernel: &mut Kernel, covered: Rc<Inode>, top: Rc<Inode>, owner: O
     set_permissions(kernel, &top, covered.mode.get())?;
     let mut pending = vec![(covered, top)];
     while let Some((from, to)) = pending.pop() {
-        for (name, original) in list(kernel, &from)?.into_iter().skip(2).filter(|(_, it)| it.origin.is_some())
-        {
+        // Skip `.` and `..`, and the files that don't come from a layer.
+        for (name, original) in list(kernel, &from)?.into_iter().skip(2) {
+            if original.origin.is_none() {
+                continue;
+            }
             let body = match &original.body {
                 Body::Input(input) => Body::File(layers::copy_of(kernel, &original, input)?),
                 Body::Link(target) => Body::Link(target.clone()),
@@ -255,15 +281,16 @@ fn fill_volume(kernel: &mut Kernel, covered: Rc<Inode>, top: Rc<Inode>, owner: O
             copy.owner.set(owner.unwrap_or(original.owner.get()));
             copy.times.set(original.times.get());
             add_preexisting(kernel, &to, &name, &copy)?;
-            pending.extend(copy.is_directory().then_some((original, copy)));
+            if copy.is_directory() {
+                pending.push((original, copy));
+            }
         }
     }
     Ok(())
 }
 
 fn place_of(kernel: &mut Kernel, path: &Path) -> Result<Place> {
-    let lookup = Lookup { follows_link: true, creates: false };
-    resolve(kernel, kernel.io.root(), path.as_os_str().as_encoded_bytes(), lookup)
+    resolve(kernel, kernel.io.root(), path.as_os_str().as_encoded_bytes(), Lookup::THROUGH_LINK)
 }
 
 fn make_directories(kernel: &mut Kernel, path: &Path, mode: u32, owner: Owner) -> Result<()> {

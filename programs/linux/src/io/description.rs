@@ -3,7 +3,7 @@
 
 use super::buffers::Buffers;
 use super::files::changes::new_inode;
-use super::files::inode::{Body, Inode, Name};
+use super::files::inode::{Body, Inode, Location, Name};
 use super::files::locks::{Owner, WHOLE_FILE};
 use super::files::watches::notify;
 use super::wait_queue::{Events, READABLE, WRITABLE, WaitQueue};
@@ -95,6 +95,11 @@ pub(super) fn limit_wait(wait: &mut Wait, time: Option<u64>) {
     wait.deadline = wait.deadline.into_iter().chain(time).min();
 }
 
+/// Converts the timeout of `poll` or `epoll_wait`. A negative one means that there is none.
+pub(super) fn timeout_in_nanoseconds(milliseconds: i32) -> Option<u64> {
+    u64::try_from(milliseconds).ok().map(|timeout| timeout * 1_000_000)
+}
+
 impl Description {
     pub(super) fn new(
         kernel: &mut Kernel,
@@ -176,14 +181,16 @@ pub(crate) fn unlock_unmapped(kernel: &mut Kernel) {
     }
 }
 
+/// Releases the locks of a closed description. A mapping keeps them, so then [`unlock_unmapped`] tries again later.
 fn unlock_unless_mapped(kernel: &mut Kernel, description: u64, inode: &Rc<Inode>) {
     let owners = [Owner::Description(description), Owner::Flock(description)];
-    if owners.iter().any(|owner| kernel.io.locks.has_owner(inode.lock_key(), *owner))
-        && kernel.memory.has_mapping_of(description)
-    {
+    let holds_locks = owners.iter().any(|owner| kernel.io.locks.has_owner(inode.lock_key(), *owner));
+    if holds_locks && kernel.memory.has_mapping_of(description) {
         kernel.io.locks.closed.push((description, Rc::clone(inode)));
     } else {
-        owners.into_iter().for_each(|owner| unlock(kernel, inode, owner, WHOLE_FILE));
+        for owner in owners {
+            unlock(kernel, inode, owner, WHOLE_FILE);
+        }
     }
 }
 
@@ -203,6 +210,6 @@ pub(super) fn nameless_inode(
 ) -> Rc<Inode> {
     let inode = new_inode(kernel, &Rc::clone(&kernel.io.fixed().nameless), mode, body);
     inode.names.set(1);
-    inode.place.replace((None, label(inode.shown_number).into_bytes()));
+    inode.place.replace(Location { directory: None, name: label(inode.shown_number).into_bytes() });
     inode
 }

@@ -3,7 +3,7 @@
 use super::description::{Description, unlock};
 use super::errors::require;
 use super::files::inode::Inode;
-use super::files::locks::{Owner, WHOLE_FILE};
+use super::files::locks::{Holder, Owner, WHOLE_FILE};
 use crate::kernel::Kernel;
 use crate::outcome::{Errno, OnSignal, Outcome, Result, Stop};
 use crate::process::Pid;
@@ -76,22 +76,23 @@ pub(super) fn with_description(
     fd: i32,
     attempt: impl FnOnce(&mut Kernel, &Rc<Description>) -> Outcome,
 ) -> Outcome {
-    keeping(kernel, |kernel| description(kernel, fd), attempt)
+    with_kept_description(kernel, |kernel| description(kernel, fd), attempt)
 }
 
-/// Like [`with_description`], but the first attempt obtains the description by calling `first`.
-pub(super) fn keeping(
+/// Like [`with_description`], but the first attempt obtains the description by calling `obtain`.
+pub(super) fn with_kept_description(
     kernel: &mut Kernel,
-    first: impl FnOnce(&mut Kernel) -> Result<Rc<Description>>,
+    obtain: impl FnOnce(&mut Kernel) -> Result<Rc<Description>>,
     attempt: impl FnOnce(&mut Kernel, &Rc<Description>) -> Outcome,
 ) -> Outcome {
     let tid = kernel.tid();
     let description = match table(kernel).awaited.remove(&tid) {
         Some(description) => description,
-        None => first(kernel)?,
+        None => obtain(kernel)?,
     };
     let outcome = kernel.check_pause().and_then(|()| attempt(kernel, &description));
     match &outcome {
+        // The call will be attempted again, so keep the description for that attempt.
         Err(Stop::Wait(wait)) if wait.on_signal == OnSignal::Finish || !kernel.is_interrupted() => {
             table(kernel).awaited.insert(tid, description);
         }
@@ -105,8 +106,9 @@ pub(super) fn free_number(kernel: &mut Kernel, lowest: i32) -> Result<i32> {
     let limit = kernel.descriptor_limit();
     let table = table(kernel);
     let free = (lowest..).find(|fd| table.get(*fd).is_none()).filter(|fd| (*fd as u64) < limit);
-    // The mark advises raising the limit in the system file, which doesn't help a program that lowered its own limit.
-    if free.is_none() && kernel.machine.descriptor_limit.soft <= limit {
+    // Skip the mark if the program lowered its own limit, because the mark advises raising the one in the system file.
+    let has_lowered_limit = limit < kernel.machine.descriptor_limit.soft;
+    if free.is_none() && !has_lowered_limit {
         kernel.output.push("marks", &OUT_OF_DESCRIPTORS);
     }
     Ok(free.ok_or(Errno::MFILE)?)
@@ -123,7 +125,7 @@ pub(super) fn install(kernel: &mut Kernel, description: Rc<Description>, flags: 
     }
 }
 
-/// Installs two descriptions and stores their numbers, or releases both.
+/// Installs two descriptions and stores their numbers at the address `numbers`, or releases both.
 pub(super) fn install_pair(
     kernel: &mut Kernel,
     pair: [Rc<Description>; 2],
@@ -192,7 +194,7 @@ pub(crate) fn exit(kernel: &mut Kernel, pid: Pid) {
 
 /// Closes the descriptors that `closes` selects, and releases everything that the process's threads were waiting on.
 fn close_all(kernel: &mut Kernel, pid: Pid, closes: fn(&Descriptor) -> bool) {
-    kernel.io.locks.awaited.remove(&(None, Owner::Process(pid)));
+    kernel.io.locks.awaited.remove(&Holder::local(Owner::Process(pid)));
     for description in std::mem::take(&mut table_of(kernel, pid).awaited).into_values() {
         description.release(kernel);
     }

@@ -2,8 +2,8 @@
 //!
 //! A kill can happen between any two calls, so each change is reported to the simulator at once, as it is for the disk.
 
-use super::files::inode::{Body, Inode};
-use super::files::paths::{Place, find};
+use super::files::inode::{Body, Inode, Location};
+use super::files::paths::{FOLLOWS_LINK, Place, find};
 use super::files::{changes, disk, mappings};
 use super::pseudo_files::IN_MEMORY;
 use crate::kernel::Kernel;
@@ -19,24 +19,29 @@ const SEGMENTS: &str = "segments";
 
 /// Loads the volumes in memory, and makes them report their changes.
 pub(super) fn load(kernel: &mut Kernel, host: &HostStart) -> Result<()> {
-    // A directory without a name counts as removed.
+    // Count one name for the directory, because it would count as removed without any.
     segments(kernel).names.set(1);
     segments(kernel).mode.update(|mode| mode | 0o777);
-    let Some(machine) = host.machine.as_ref().filter(|_| kernel.boot.has(HostFault::Leftovers)) else {
+    let Some(machine) = &host.machine else { return Ok(()) };
+    if !kernel.boot.has(HostFault::Leftovers) {
         return Ok(());
-    };
+    }
     let mut tops = vec![(SEGMENTS, segments(kernel))];
     for mount in IN_MEMORY {
-        // A writable root may have something else there.
-        let top = find(kernel, kernel.io.root(), mount.path.as_bytes(), true).ok();
-        tops.extend(top.filter(|top| top.volume.device == mount.device).map(|top| (mount.path, top)));
+        // Check the device, because a writable root may have something else there.
+        if let Ok(top) = find(kernel, kernel.io.root(), mount.path.as_bytes(), FOLLOWS_LINK)
+            && top.volume.device == mount.device
+        {
+            tops.push((mount.path, top));
+        }
     }
     for (mount, top) in tops {
         top.volume.kept_as.set(Some(mount));
         top.stored.set(Some(ROOT));
         let files = machine.memory.get(mount).map_or(&[][..], Vec::as_slice);
         disk::load_below(kernel, &top, files)?;
-        if 1 < files.len() {
+        let has_more_than_top = 1 < files.len();
+        if has_more_than_top {
             kernel.note_fault_effect(HostFault::Leftovers);
         }
     }
@@ -82,12 +87,15 @@ impl SegmentFile {
 
     pub(crate) fn map(self, kernel: &mut Kernel) -> Result<Rc<MappedFile>> {
         let inode = self.place(kernel).existing()?;
-        inode.place.replace((None, format!("/SYSV{:08x} (deleted)", self.key).into_bytes()));
-        mappings::map(kernel, &inode, None, false)
+        let name = format!("/SYSV{:08x} (deleted)", self.key).into_bytes();
+        inode.place.replace(Location { directory: None, name });
+        let is_read_only = false;
+        mappings::map(kernel, &inode, None, is_read_only)
     }
 
     pub(crate) fn remove(self, kernel: &mut Kernel) -> Result<()> {
-        changes::remove(kernel, &self.place(kernel), false)
+        let wants_directory = false;
+        changes::remove(kernel, &self.place(kernel), wants_directory)
     }
 
     /// The file's name is made from the bytes of the segment's id and key.

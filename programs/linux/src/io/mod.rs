@@ -121,8 +121,10 @@ impl Io {
     /// Frees all files, and returns the empty state for the next start. Description ids keep counting, because a
     /// snapshot's mappings still refer to old ones.
     pub(crate) fn end(self) -> Self {
-        let fixed = self.fixed.iter().flat_map(|fixed| [&fixed.root, &fixed.data, &fixed.segments]);
-        fixed.chain(&self.mounts).chain(self.shared_volumes.tops()).cloned().for_each(Inode::dismantle);
+        let fixed_tops = self.fixed.iter().flat_map(|fixed| [&fixed.root, &fixed.data, &fixed.segments]);
+        for top in fixed_tops.chain(&self.mounts).chain(self.shared_volumes.tops()) {
+            Rc::clone(top).dismantle();
+        }
         Self { last_description: self.last_description, extent_store: self.extent_store, ..Self::default() }
     }
 
@@ -146,23 +148,23 @@ pub(crate) fn start(kernel: &mut Kernel, start: &Start, commands: &Commands) -> 
     let limit = getrlimit(Resource::Nofile).maximum;
     setrlimit(Resource::Nofile, Rlimit { current: limit, maximum: limit })?;
     kernel.io.max_data = start.host.max_data;
-    kernel.io.failing_read = start.host.machine.as_ref().and_then(|it| it.failing_read).map(FailingRead::Nth);
+    kernel.io.failing_read =
+        start.host.machine.as_ref().and_then(|machine| machine.failing_read).map(FailingRead::Nth);
     kernel.io.network = Network::new(&start.host, kernel.clock.now());
-    let writable = Some(commands.container_of(&start.role)).filter(|container| container.is_writable());
-    if let Some(container) = writable {
+    let container = commands.container_of(&start.role);
+    let has_writable_root = container.is_writable();
+    if has_writable_root {
         container::find_layers(kernel, container, &start.host)?;
     }
-    let data = if kernel.machine.host < OPERATOR {
-        disk::load(kernel, &start.host)?
-    } else {
-        Inode::top_of(&Volume::scratch(DATA.device))
-    };
+    let is_node = kernel.machine.host < OPERATOR;
+    let data =
+        if is_node { disk::load(kernel, &start.host)? } else { Inode::top_of(&Volume::scratch(DATA.device)) };
     let role = commands.roles.iter().find(|role| role.name == start.role);
     let has_install = commands.install.is_some() || role.is_some_and(|role| role.install.is_some());
-    // The disk must stay blank until the end of `install`.
-    let holds_calls = writable.is_some() && has_install && start.host.is_blank;
+    // Hold back the changes that set up a writable root, because the disk must stay blank until the end of `install`.
+    let holds_calls = has_writable_root && has_install && start.host.is_blank;
     data.volume.held_calls.replace(holds_calls.then(Vec::new));
-    let top = if writable.is_some() { container::root(kernel, &data)? } else { Rc::clone(&data) };
+    let top = if has_writable_root { container::root(kernel, &data)? } else { Rc::clone(&data) };
     kernel.io.fixed = Some(Fixed {
         root: pseudo_files::build(kernel, &top, kernel.boot.seed),
         data,
@@ -172,7 +174,10 @@ pub(crate) fn start(kernel: &mut Kernel, start: &Start, commands: &Commands) -> 
         unlocked: kernel.scheduler.new_channel(),
     });
     leftovers::load(kernel, &start.host)?;
-    writable.map_or(Ok(()), |container| container::set_up(kernel, container, &start.host))
+    if has_writable_root {
+        container::set_up(kernel, container, &start.host)?;
+    }
+    Ok(())
 }
 
 /// Handles a disk or network event from the simulator.
@@ -204,8 +209,11 @@ pub(crate) fn before_output(kernel: &mut Kernel) {
     report_lookups(kernel);
     let result = report_mapped_writes(kernel);
     shared_volumes::end_step(kernel);
-    // `count` visits every disk, so that each flag is reset.
-    if 0 < kernel.io.disks().filter(|disk| disk.has_lacked_space.take()).count() {
+    let mut has_lacked_space = false;
+    for disk in kernel.io.disks() {
+        has_lacked_space |= disk.has_lacked_space.take();
+    }
+    if has_lacked_space {
         kernel.report(MachineChange::MetFullDisk);
     }
     end_if_unsupported(kernel, result);

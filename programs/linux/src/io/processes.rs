@@ -8,7 +8,7 @@ use super::endpoints::pipe_end::{PipeEnd, pipe_inode};
 use super::errors::require;
 use super::files::inode::{Body, Device, Inode};
 use super::files::mappings::map;
-use super::files::paths::find;
+use super::files::paths::{FOLLOWS_LINK, find};
 use super::pipe::{ATOMIC_SIZE, Pipe};
 use crate::kernel::Kernel;
 use crate::memory::MappedFile;
@@ -75,7 +75,7 @@ impl DriverPipe {
 
 /// Gives a process that the driver starts its standard streams and working directory.
 pub(crate) fn spawn(kernel: &mut Kernel, pid: Pid, directory: &[u8], stdio: [Stdio; 3]) -> Result<()> {
-    let directory = find(kernel, kernel.io.root(), directory, true)?;
+    let directory = find(kernel, kernel.io.root(), directory, FOLLOWS_LINK)?;
     directory.directory()?;
     let standard = stdio.iter().zip([libc::O_RDONLY, libc::O_WRONLY, libc::O_WRONLY]);
     let standard =
@@ -86,7 +86,7 @@ pub(crate) fn spawn(kernel: &mut Kernel, pid: Pid, directory: &[u8], stdio: [Std
 
 fn open_stream(kernel: &mut Kernel, stream: &Stdio, access: i32) -> Result<Rc<Description>> {
     let inode = match stream {
-        Stdio::Null => find(kernel, kernel.io.root(), b"/dev/null", true)?,
+        Stdio::Null => find(kernel, kernel.io.root(), b"/dev/null", FOLLOWS_LINK)?,
         Stdio::Log => nameless_inode(kernel, libc::S_IFIFO | 0o600, Body::Device(Device::Log), |number| {
             format!("pipe:[{number}]")
         }),
@@ -97,7 +97,7 @@ fn open_stream(kernel: &mut Kernel, stream: &Stdio, access: i32) -> Result<Rc<De
 
 /// Whether the driver can execute the file at this path.
 pub(crate) fn is_program(kernel: &mut Kernel, path: &[u8]) -> bool {
-    let found = find(kernel, kernel.io.root(), path, true);
+    let found = find(kernel, kernel.io.root(), path, FOLLOWS_LINK);
     found.is_ok_and(|inode| {
         inode.kind() == libc::S_IFREG && inode.check_access(kernel.credentials(), libc::X_OK).is_ok()
     })
@@ -118,11 +118,15 @@ pub(crate) fn open_program(
         &table.get(at).ok_or(Errno::BADF)?.description.inode
     };
     let start = Rc::clone(start);
-    let inode =
-        if path.is_empty() && at != libc::AT_FDCWD { start } else { find(kernel, start, path, true)? };
+    let inode = if path.is_empty() && at != libc::AT_FDCWD {
+        start
+    } else {
+        find(kernel, start, path, FOLLOWS_LINK)?
+    };
     require(inode.kind() == libc::S_IFREG, Errno::ACCESS)?;
     inode.check_access(kernel.credentials(), libc::X_OK)?;
-    Ok((map(kernel, &inode, None, true)?, inode.granted_ids()))
+    let is_read_only = true;
+    Ok((map(kernel, &inode, None, is_read_only)?, inode.granted_ids()))
 }
 
 /// The file behind a descriptor, for `mmap`. It is `None` for `/dev/zero`.

@@ -9,7 +9,7 @@ use super::files::inode::Body;
 use super::files::mappings::report_mapped_writes;
 use super::files::reports::report_read;
 use super::files::status::SECTOR;
-use super::files::syncs::{self, Scope};
+use super::files::syncs::{self, Request, Scope};
 use super::files::volume::VolumeKind;
 use super::files::watches::notify;
 use crate::kernel::Kernel;
@@ -44,7 +44,10 @@ fn check_range(buffers: &Buffers, offset: u64) -> Result<()> {
 
 fn check_alignment(description: &Description, buffers: &Buffers, offset: u64) -> Result<()> {
     let is_direct = description.has_flag(libc::O_DIRECT) && description.inode.volume.kind == VolumeKind::Disk;
-    require(!is_direct || offset.is_multiple_of(SECTOR) && buffers.is_aligned(SECTOR as usize), Errno::INVAL)
+    if !is_direct {
+        return Ok(());
+    }
+    require(offset.is_multiple_of(SECTOR) && buffers.is_aligned(SECTOR as usize), Errno::INVAL)
 }
 
 /// Repeats a step that returns whether more can follow. An error counts only if no byte has been transferred.
@@ -125,6 +128,7 @@ pub(super) fn write(
     if buffers.left() == 0 {
         return Ok(0);
     }
+    // Fail only if not even one byte fits. Otherwise the write stops at the limit.
     let limit = check_size_limit(kernel, offset + 1)?;
     report_mapped_writes(kernel)?;
     let count = in_parts(buffers, |buffers| {
@@ -138,10 +142,11 @@ pub(super) fn write(
         description.offset.set(offset + count);
     }
     on_written(kernel, count)?;
+    // `O_SYNC` includes the bit of `O_DSYNC`, so it masks both.
     let scope = inode.on_disk().and_then(|file| match flags & libc::O_SYNC {
         libc::O_SYNC => Some(Scope::File(file)),
         libc::O_DSYNC => Some(Scope::Data { file, offset, length: count }),
         _ => None,
     });
-    syncs::begin(kernel, scope.map(|scope| (scope, Some(description.id))), count)
+    syncs::begin(kernel, scope.map(|scope| Request { scope, description: Some(description.id) }), count)
 }

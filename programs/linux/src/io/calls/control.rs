@@ -17,6 +17,9 @@ const CHANGEABLE_FLAGS: i32 =
     libc::O_APPEND | libc::O_NONBLOCK | libc::O_DIRECT | libc::O_NOATIME | libc::O_ASYNC;
 pub(in crate::io) const PIPE_SIZE_MAX: usize = 1 << 20;
 
+const PIPE_SIZE_MIN: usize = 4096;
+
+const F_OWNER_PID: i32 = 1;
 const F_SETSIG: i32 = 10;
 const F_GETOWN_EX: i32 = 16;
 const F_GET_RW_HINT: i32 = 1035;
@@ -59,14 +62,16 @@ fn control_description(
         libc::F_SETOWN => {
             kernel.find_process(argument as i32)?;
             description.signal_receiver.set(argument as i32);
-            set_flags(description, 0, 0)
+            update_signal_receiver(description)
         }
         libc::F_GETOWN => Ok(description.signal_receiver.get() as u64),
-        F_GETOWN_EX => kernel.memory.write(argument, &[1, description.signal_receiver.get()]).map(|()| 0),
+        F_GETOWN_EX => {
+            kernel.memory.write(argument, &[F_OWNER_PID, description.signal_receiver.get()]).map(|()| 0)
+        }
         libc::F_GETPIPE_SZ | libc::F_SETPIPE_SZ => {
             let pipe = &description.endpoint_as::<PipeEnd>().ok_or(Errno::BADF)?.pipe;
             if command == libc::F_SETPIPE_SZ {
-                let size = (argument as u32 as usize).max(4096).next_power_of_two();
+                let size = (argument as u32 as usize).max(PIPE_SIZE_MIN).next_power_of_two();
                 require(size <= PIPE_SIZE_MAX, Errno::PERM)?;
                 require(pipe.len() <= size, Errno::BUSY)?;
                 // The pipes of the driver stay unlimited.
@@ -94,6 +99,11 @@ fn set_closes_on_exec(kernel: &mut Kernel, fd: i32, closes: bool) -> Outcome {
 /// Sets the status flags in `mask` to their values in `flags`, and updates the receiver of `SIGIO`.
 fn set_flags(description: &Description, mask: i32, flags: i32) -> Outcome {
     description.flags.update(|old| old & !mask | flags & mask);
+    update_signal_receiver(description)
+}
+
+/// Tells a socket which process gets `SIGIO`. That requires both `F_SETOWN` and `O_ASYNC`.
+fn update_signal_receiver(description: &Description) -> Outcome {
     let pid = description.signal_receiver.get();
     let receiver = (pid != 0 && description.has_flag(libc::O_ASYNC)).then_some(pid);
     match description.endpoint_as::<Socket>().as_ref().and_then(|socket| socket.queue()) {
@@ -111,6 +121,9 @@ pub(crate) fn ioctl(kernel: &mut Kernel, fd: i32, command: u32, argument: u64) -
     const ENTROPY_COUNT: libc::Ioctl = 0x8004_5200_u32 as _;
     const IS_AT_URGENT_MARK: libc::Ioctl = 0x8905;
     const UNSENT_BYTES: libc::Ioctl = libc::SIOCOUTQNSD as _;
+    const FIRST_SOCKET_COMMAND: libc::Ioctl = 0x8900;
+    const LAST_SOCKET_COMMAND: libc::Ioctl = 0x89ff;
+    const ENTROPY_BITS: i32 = 256;
     let description = description(kernel, fd)?;
     let socket = description.endpoint_as::<Socket>();
     let number = u64::from(command);
@@ -133,13 +146,14 @@ pub(crate) fn ioctl(kernel: &mut Kernel, fd: i32, command: u32, argument: u64) -
         (libc::TIOCOUTQ, Some(socket)) => socket.outgoing_bytes(kernel) as i32,
         (UNSENT_BYTES, Some(socket)) => socket.unsent_bytes() as i32,
         (IS_AT_URGENT_MARK, Some(_)) => 0,
-        (0x8900..=0x89ff, Some(_)) => {
+        (FIRST_SOCKET_COMMAND..=LAST_SOCKET_COMMAND, Some(_)) => {
             return interfaces::control(kernel, number, argument)
                 .unwrap_or_else(|| Err(unsupported(format!("the command {command:#x}"))));
         }
-        (ENTROPY_COUNT, _) if matches!(description.inode.body, Body::Device(Device::Random)) => 256,
+        (ENTROPY_COUNT, _) if matches!(description.inode.body, Body::Device(Device::Random)) => ENTROPY_BITS,
         // ext4 shares no blocks between files.
         (libc::FICLONE | libc::FICLONERANGE, _) => return Err(Errno::OPNOTSUPP.into()),
+        // The second byte of a command is its family, and `f` stands for file systems.
         _ if (command >> 8) as u8 == b'f' && description.endpoint.is_none() => {
             return Err(kernel.lacks("the flags and extents of ext4", Errno::NOTTY));
         }

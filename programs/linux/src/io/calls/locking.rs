@@ -3,7 +3,7 @@
 use crate::io::description::{Description, unlock};
 use crate::io::descriptors::with_description;
 use crate::io::errors::require;
-use crate::io::files::locks::{Lock, LockKind, Owner, WHOLE_FILE};
+use crate::io::files::locks::{Holder, Lock, LockKind, Owner, WHOLE_FILE};
 use crate::io::files::shared_volumes::prepare_lock;
 use crate::kernel::Kernel;
 use crate::memory::Address;
@@ -36,7 +36,7 @@ pub(crate) fn flock(kernel: &mut Kernel, fd: i32, operation: i32) -> Outcome {
         let owner = Owner::Flock(description.id);
         unlock(kernel, &description.inode, owner, WHOLE_FILE);
         let Some(kind) = kind else { return Ok(0) };
-        let lock = Lock { holder: (None, owner), kind, bytes: WHOLE_FILE };
+        let lock = Lock { holder: Holder::local(owner), kind, bytes: WHOLE_FILE };
         let may_wait = operation & libc::LOCK_NB == 0;
         acquire(kernel, description, lock, may_wait)
     })
@@ -47,7 +47,7 @@ fn acquire(kernel: &mut Kernel, description: &Description, lock: Lock, may_wait:
     let file = description.inode.lock_key();
     let unlocked = kernel.io.fixed().unlocked;
     let Some(conflict) = kernel.io.locks.conflict(file, &lock) else {
-        // An exclusive lock may have become a shared one.
+        // Wake the waiters, because this lock may replace an exclusive one.
         if lock.kind == LockKind::Shared {
             kernel.scheduler.wake(unlocked);
             kernel.io.shared_volumes.note_unlock(file);
@@ -56,7 +56,8 @@ fn acquire(kernel: &mut Kernel, description: &Description, lock: Lock, may_wait:
         return Ok(0);
     };
     require(may_wait, Errno::AGAIN)?;
-    if let (_, Owner::Process(pid)) = lock.holder {
+    // Deadlocks are detected only for the locks that belong to a process.
+    if let Owner::Process(pid) = lock.holder.owner {
         require(!kernel.io.locks.waits_for(conflict.holder, pid), Errno::DEADLK)?;
         if !kernel.is_interrupted() {
             kernel.io.locks.awaited.insert(lock.holder, (file, lock));
@@ -88,9 +89,9 @@ impl Request {
         let kind = if lock.kind == LockKind::Shared { libc::F_RDLCK } else { libc::F_WRLCK };
         let length = if lock.bytes.end == WHOLE_FILE.end { 0 } else { lock.bytes.end - lock.bytes.start };
         let pid = match lock.holder {
-            (None, Owner::Process(pid)) => pid,
+            Holder { other_host: None, owner: Owner::Process(pid) } => pid,
             // Linux shows this for a process of another container.
-            (Some(_), Owner::Process(_)) => 0,
+            Holder { other_host: Some(_), owner: Owner::Process(_) } => 0,
             _ => -1,
         };
         Self {
@@ -107,7 +108,7 @@ impl Request {
 pub(super) fn lock_bytes(kernel: &mut Kernel, fd: i32, command: i32, address: Address) -> Outcome {
     with_description(kernel, fd, |kernel, description| {
         let pid = kernel.pid();
-        kernel.io.locks.awaited.remove(&(None, Owner::Process(pid)));
+        kernel.io.locks.awaited.remove(&Holder::local(Owner::Process(pid)));
         let request: Request = kernel.memory.read(address)?;
         let bytes = request.bytes(description)?;
         let is_process_lock = matches!(command, libc::F_GETLK | libc::F_SETLK | libc::F_SETLKW);
@@ -123,15 +124,16 @@ pub(super) fn lock_bytes(kernel: &mut Kernel, fd: i32, command: i32, address: Ad
             }
             _ => return Err(Errno::INVAL.into()),
         };
-        let lock = Lock { holder: (None, owner), kind, bytes };
+        let lock = Lock { holder: Holder::local(owner), kind, bytes };
         if only_asks {
-            let conflict = kernel.io.locks.conflict(description.inode.lock_key(), &lock);
-            let answer = conflict
-                .as_ref()
-                .map_or(Request { kind: libc::F_UNLCK as i16, ..request }, Request::describing);
+            let answer = match kernel.io.locks.conflict(description.inode.lock_key(), &lock) {
+                Some(conflict) => Request::describing(&conflict),
+                None => Request { kind: libc::F_UNLCK as i16, ..request },
+            };
             return kernel.memory.write(address, &answer).map(|()| 0);
         }
         require(is_allowed, Errno::BADF)?;
-        acquire(kernel, description, lock, matches!(command, libc::F_SETLKW | libc::F_OFD_SETLKW))
+        let may_wait = matches!(command, libc::F_SETLKW | libc::F_OFD_SETLKW);
+        acquire(kernel, description, lock, may_wait)
     })
 }

@@ -56,14 +56,14 @@ pub(crate) fn fstatfs(kernel: &mut Kernel, fd: i32, status: Address) -> Outcome 
 pub(crate) fn faccessat2(kernel: &mut Kernel, at: i32, path: Address, access: i32, flags: i32) -> Outcome {
     only_flags(access, libc::R_OK | libc::W_OK | libc::X_OK)?;
     only_flags(flags, LOOKUP_FLAGS | libc::AT_EACCESS)?;
-    let own = Rc::clone(&kernel.thread().credentials);
+    let own_credentials = Rc::clone(&kernel.thread().credentials);
     // Without `AT_EACCESS`, the check uses the real user instead of the effective one.
     if flags & libc::AT_EACCESS == 0 {
-        kernel.thread_mut().credentials = Rc::new(own.of_real_user());
+        kernel.thread_mut().credentials = Rc::new(own_credentials.of_real_user());
     }
     let result =
         inode_at(kernel, at, path, flags).and_then(|inode| inode.check_access(kernel.credentials(), access));
-    kernel.thread_mut().credentials = own;
+    kernel.thread_mut().credentials = own_credentials;
     result.map(|()| 0)
 }
 
@@ -133,7 +133,8 @@ fn set_times(
     };
     let now = file_time(kernel);
     let before = inode.times.get();
-    let choose = |index: usize, old: i64| -> Result<i64> {
+    // Resolves one of the two requested times. `old` is the file's current value of it.
+    let new_time = |index: usize, old: i64| -> Result<i64> {
         let Some(Timespec { seconds, nanoseconds }) = times.map(|times| times[index]) else { return Ok(now) };
         match nanoseconds {
             libc::UTIME_NOW => Ok(now),
@@ -144,8 +145,8 @@ fn set_times(
     };
     let is_touch = times.iter().flatten().all(|time| time.nanoseconds == libc::UTIME_NOW);
     let times = Times {
-        accessed: choose(0, before.accessed)?,
-        modified: choose(1, before.modified)?,
+        accessed: new_time(0, before.accessed)?,
+        modified: new_time(1, before.modified)?,
         changed: now,
         ..before
     };
@@ -153,6 +154,7 @@ fn set_times(
         inode.check_mount()?;
     }
     if !kernel.credentials().acts_as(inode.owner.get()) {
+        // Other users may only set both times to now, and need write access for that.
         require(is_touch, Errno::PERM)?;
         inode.check_access(kernel.credentials(), libc::W_OK)?;
     }

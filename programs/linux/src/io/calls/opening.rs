@@ -3,13 +3,13 @@
 use super::arguments::start_of;
 use crate::io::description::{Description, View, nameless_inode};
 use crate::io::descriptors::{
-    any_description, close_in, free_number, install, install_at, install_pair, keeping, table,
+    any_description, close_in, free_number, install, install_at, install_pair, table, with_kept_description,
 };
 use crate::io::endpoints::devices::OpenDevice;
 use crate::io::endpoints::pipe_end::{PipeEnd, pipe_inode};
 use crate::io::errors::{is_error, only_flags, require};
 use crate::io::files::changes::{create, new_inode, resize};
-use crate::io::files::inode::{Body, Device, Inode};
+use crate::io::files::inode::{Body, Device, Inode, Location};
 use crate::io::files::layers::store_bytes;
 use crate::io::files::mappings::report_mapped_writes;
 use crate::io::files::paths::{Lookup, resolve};
@@ -37,8 +37,9 @@ const KEPT_FLAGS: i32 = libc::O_ACCMODE
     | libc::O_TMPFILE;
 
 pub(crate) fn openat(kernel: &mut Kernel, at: i32, path: Address, flags: i32, mode: u32) -> Outcome {
-    let first = |kernel: &mut Kernel| {
+    let open_file = |kernel: &mut Kernel| {
         let path = kernel.memory.read_path(path)?;
+        // Without a free descriptor, fail before a file is created or truncated.
         free_number(kernel, 0)?;
         let result = open_path(kernel, at, &path, flags, mode);
         if is_error(&result, Errno::NOENT) {
@@ -46,10 +47,10 @@ pub(crate) fn openat(kernel: &mut Kernel, at: i32, path: Address, flags: i32, mo
         }
         result
     };
-    keeping(kernel, first, |kernel, description| {
+    with_kept_description(kernel, open_file, |kernel, description| {
         // A blocking open of a named pipe waits until the other end is opened.
         if let Some(end) = description.endpoint_as::<PipeEnd>()
-            && description.inode.place.borrow().0.is_some()
+            && description.inode.place.borrow().directory.is_some()
             && flags & libc::O_NONBLOCK == 0
             && !end.has_met_partner()
         {
@@ -65,6 +66,7 @@ fn note_missing(kernel: &mut Kernel, path: &[u8]) {
     if path.starts_with(b"/proc/") || path.starts_with(b"/sys/") {
         let path = String::from_utf8_lossy(path);
         let without_pid = |name| if str::parse::<u32>(name).is_ok() { "self" } else { name };
+        // Keep three names, after the empty one before the first slash.
         let first_names = Vec::from_iter(path.split('/').take(4).map(without_pid));
         kernel.does_without(&first_names.join("/"));
     } else if path == b"/dev/ptmx" {
@@ -84,7 +86,8 @@ fn open_path(
     }
     let has = |flag: i32| flags & flag == flag;
     require(!has(libc::O_CREAT | libc::O_DIRECTORY), Errno::INVAL)?;
-    let follows_link = !has(libc::O_NOFOLLOW) && !has(libc::O_CREAT | libc::O_EXCL) || path.ends_with(b"/");
+    let stops_at_link = has(libc::O_NOFOLLOW) || has(libc::O_CREAT | libc::O_EXCL);
+    let follows_link = !stops_at_link || path.ends_with(b"/");
     let start = start_of(kernel, at, path)?;
     let place = resolve(kernel, start, path, Lookup { follows_link, creates: has(libc::O_CREAT) })?;
     let mode = libc::S_IFREG | mode & 0o7777 & !table(kernel).umask;
@@ -107,7 +110,9 @@ fn open_path(
     }
     require(inode.kind() != libc::S_IFLNK, Errno::LOOP)?;
     let writes = flags & libc::O_ACCMODE != libc::O_RDONLY || has(libc::O_TRUNC);
-    require(!inode.is_directory() || !writes && !has(libc::O_CREAT), Errno::ISDIR)?;
+    if writes || has(libc::O_CREAT) {
+        require(!inode.is_directory(), Errno::ISDIR)?;
+    }
     let reads = flags & libc::O_ACCMODE != libc::O_WRONLY;
     let read_access = if reads { libc::R_OK } else { 0 };
     let write_access = if writes { libc::W_OK } else { 0 };
@@ -134,7 +139,8 @@ fn open_unnamed(
         return Err(kernel.lacks("O_TMPFILE below /data", Errno::OPNOTSUPP));
     }
     let inode = new_inode(kernel, &directory.volume, mode, Body::empty_file(&directory.volume));
-    inode.place.replace((Some(Rc::clone(directory)), format!("#{}", inode.number).into_bytes()));
+    let name = format!("#{}", inode.number).into_bytes();
+    inode.place.replace(Location { directory: Some(Rc::clone(directory)), name });
     open_inode(kernel, inode, flags)
 }
 
@@ -200,14 +206,18 @@ pub(crate) fn pipe2(kernel: &mut Kernel, numbers: Address, flags: i32) -> Outcom
 }
 
 pub(crate) fn close(kernel: &mut Kernel, fd: i32) -> Outcome {
-    let first = |kernel: &mut Kernel| {
+    let remove_descriptor = |kernel: &mut Kernel| {
         let description = any_description(kernel, fd)?;
         close_in(kernel, kernel.pid(), fd);
         Ok(description)
     };
-    keeping(kernel, first, |kernel, description| {
-        let socket = description.endpoint_as::<Socket>().filter(|_| Rc::strong_count(description) == 1);
-        socket.map_or(Ok(0), |socket| socket.await_linger(kernel).map(|()| 0))
+    with_kept_description(kernel, remove_descriptor, |kernel, description| {
+        // With `SO_LINGER`, closing the last descriptor of a socket may wait.
+        let is_last_reference = Rc::strong_count(description) == 1;
+        if is_last_reference && let Some(socket) = description.endpoint_as::<Socket>() {
+            socket.await_linger(kernel)?;
+        }
+        Ok(0)
     })
 }
 
@@ -217,9 +227,10 @@ pub(crate) fn close_range(kernel: &mut Kernel, first: u32, last: u32, flags: u32
     if flags & libc::CLOSE_RANGE_UNSHARE != 0 && kernel.process().threads.len() > 1 {
         return Err(unsupported("a thread with descriptors of its own"));
     }
+    let only_marks = flags & libc::CLOSE_RANGE_CLOEXEC != 0;
     for fd in table(kernel).numbers().into_iter().filter(|fd| (first..=last).contains(&(*fd as u32))) {
         match table(kernel).get_mut(fd) {
-            Some(descriptor) if flags & libc::CLOSE_RANGE_CLOEXEC != 0 => descriptor.closes_on_exec = true,
+            Some(descriptor) if only_marks => descriptor.closes_on_exec = true,
             _ => drop(close_in(kernel, kernel.pid(), fd)),
         }
     }

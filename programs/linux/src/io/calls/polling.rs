@@ -1,6 +1,6 @@
 //! Implements `poll`, `select` and their variants, which wait until one of several descriptors is ready.
 
-use crate::io::description::limit_wait;
+use crate::io::description::{limit_wait, timeout_in_nanoseconds};
 use crate::io::descriptors::description;
 use crate::io::errors::require;
 use crate::io::wait_queue::{Events, FAILED, HUNG_UP, READABLE, WRITABLE};
@@ -21,7 +21,12 @@ struct Entry {
 }
 
 /// The events that make a descriptor ready in each of the three sets of `select`.
-const SETS: [Events; 3] = [READABLE | HUNG_UP | FAILED, WRITABLE | FAILED, libc::EPOLLPRI as Events];
+const EVENTS_OF_SETS: [Events; 3] =
+    [READABLE | HUNG_UP | FAILED, WRITABLE | FAILED, libc::EPOLLPRI as Events];
+
+/// A set of `select` is an array of words, with one bit for each descriptor.
+const WORD_BITS: usize = 64;
+const MICROSECONDS_PER_SECOND: i64 = 1_000_000;
 
 /// How many nanoseconds remain of the current call's timeout.
 fn time_left(kernel: &Kernel, timeout: u64) -> u64 {
@@ -64,13 +69,16 @@ fn store_time_left<T: Pod>(
     encode: fn(u64) -> T,
 ) {
     let has_ended = !matches!(outcome, Err(Stop::Wait(_))) || kernel.is_interrupted();
-    if let Some(timeout) = timeout.filter(|timeout| has_ended && *timeout > 0) {
+    if has_ended
+        && let Some(timeout) = timeout
+        && timeout > 0
+    {
         let _ = kernel.memory.write(address, &encode(time_left(kernel, timeout)));
     }
 }
 
 pub(crate) fn poll(kernel: &mut Kernel, entries: Address, count: u32, milliseconds: i32) -> Outcome {
-    poll_entries(kernel, entries, count, u64::try_from(milliseconds).ok().map(|timeout| timeout * 1_000_000))
+    poll_entries(kernel, entries, count, timeout_in_nanoseconds(milliseconds))
 }
 
 pub(crate) fn ppoll(
@@ -114,12 +122,14 @@ pub(crate) fn select(
     time: Address,
 ) -> Outcome {
     // Unlike other calls, `select` accepts a million microseconds or more.
-    let normal = |it: Timeval| Timeval {
-        seconds: it.seconds.saturating_add(it.microseconds / 1_000_000),
-        microseconds: it.microseconds % 1_000_000,
+    let carry_into_seconds = |Timeval { seconds, microseconds }| Timeval {
+        seconds: seconds.saturating_add(microseconds / MICROSECONDS_PER_SECOND),
+        microseconds: microseconds % MICROSECONDS_PER_SECOND,
     };
-    let timeout =
-        kernel.memory.read_optional::<Timeval>(time)?.map(|it| normal(it).nanoseconds()).transpose()?;
+    let timeout = match kernel.memory.read_optional::<Timeval>(time)? {
+        Some(given) => Some(carry_into_seconds(given).nanoseconds()?),
+        None => None,
+    };
     let outcome = select_sets(kernel, limit, [reading, writing, urgent], timeout);
     store_time_left(kernel, &outcome, timeout, time, Timeval::of);
     outcome
@@ -147,18 +157,24 @@ fn select_sets(kernel: &mut Kernel, limit: i32, addresses: [Address; 3], timeout
     require(0 <= limit, Errno::INVAL)?;
     // Programs pass a limit beyond the size of their sets, and rely on Linux to stop at the end of its descriptor
     // table.
-    let table_size = crate::io::descriptors::table(kernel).slots.len().next_multiple_of(64).max(64);
+    let table_size =
+        crate::io::descriptors::table(kernel).slots.len().next_multiple_of(WORD_BITS).max(WORD_BITS);
     let limit = (limit as usize).min(table_size);
     let mut watched = Vec::new();
     let mut results = Vec::new();
     let mut ready = 0;
-    for (address, events) in addresses.into_iter().zip(SETS).filter(|(address, _)| *address != 0) {
-        let wanted = kernel.memory.read_array::<u64>(address, limit.div_ceil(64))?;
+    for (address, events) in addresses.into_iter().zip(EVENTS_OF_SETS).filter(|(address, _)| *address != 0) {
+        let wanted = kernel.memory.read_array::<u64>(address, limit.div_ceil(WORD_BITS))?;
         let mut found = vec![0_u64; wanted.len()];
-        for fd in (0..limit).filter(|fd| wanted[fd / 64] >> (fd % 64) & 1 == 1) {
+        for fd in 0..limit {
+            let word = fd / WORD_BITS;
+            let bit = 1_u64 << (fd % WORD_BITS);
+            if wanted[word] & bit == 0 {
+                continue;
+            }
             watched.push(fd as i32);
             if description(kernel, fd as i32)?.readiness(kernel) & events != 0 {
-                found[fd / 64] |= 1 << (fd % 64);
+                found[word] |= bit;
                 ready += 1;
             }
         }

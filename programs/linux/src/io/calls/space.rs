@@ -40,14 +40,14 @@ fn resize(kernel: &mut Kernel, inode: &Inode, size: u64) -> Outcome {
 }
 
 pub(crate) fn fallocate(kernel: &mut Kernel, fd: i32, mode: i32, offset: i64, length: i64) -> Outcome {
-    const HOLE: i32 = libc::FALLOC_FL_PUNCH_HOLE | libc::FALLOC_FL_KEEP_SIZE;
+    const PUNCH_HOLE: i32 = libc::FALLOC_FL_PUNCH_HOLE | libc::FALLOC_FL_KEEP_SIZE;
     let description = description(kernel, fd)?;
     require(0 <= offset && 0 < length, Errno::INVAL)?;
     if mode == libc::FALLOC_FL_COLLAPSE_RANGE || mode == libc::FALLOC_FL_INSERT_RANGE {
         return Err(kernel.lacks("moving the blocks of a file", Errno::OPNOTSUPP));
     }
     let only_allocates_or_zeroes = mode & !(libc::FALLOC_FL_KEEP_SIZE | libc::FALLOC_FL_ZERO_RANGE) == 0;
-    require(mode == HOLE || only_allocates_or_zeroes, Errno::OPNOTSUPP)?;
+    require(mode == PUNCH_HOLE || only_allocates_or_zeroes, Errno::OPNOTSUPP)?;
     require(description.is_writable(), Errno::BADF)?;
     let inode = &description.inode;
     let bytes = offset as u64..offset as u64 + length as u64;
@@ -55,11 +55,11 @@ pub(crate) fn fallocate(kernel: &mut Kernel, fd: i32, mode: i32, offset: i64, le
     require(inode.content().is_ok(), Errno::NODEV)?;
     require(bytes.end <= SIZE_MAX, Errno::FBIG)?;
     report_mapped_writes(kernel)?;
-    if mode != HOLE {
+    if mode != PUNCH_HOLE {
         changes::allocate(inode, &bytes)?;
     }
-    if mode == HOLE || mode & libc::FALLOC_FL_ZERO_RANGE != 0 {
-        changes::erase(kernel, inode, &bytes, mode == HOLE)?;
+    if mode == PUNCH_HOLE || mode & libc::FALLOC_FL_ZERO_RANGE != 0 {
+        changes::erase(kernel, inode, &bytes, mode == PUNCH_HOLE)?;
     }
     if mode & libc::FALLOC_FL_KEEP_SIZE == 0 && inode.size() < bytes.end {
         resize(kernel, inode, bytes.end)
@@ -85,7 +85,9 @@ fn sync_file(kernel: &mut Kernel, fd: i32, scope: fn(&Inode, u64) -> Scope) -> O
         let inode = &description.inode;
         let is_file = description.endpoint.is_none() || inode.kind() == libc::S_IFREG;
         require(is_file && inode.volume.kind != VolumeKind::Proc, Errno::INVAL)?;
-        Ok(inode.on_disk().map(|file| (scope(inode, file), Some(description.id))))
+        Ok(inode
+            .on_disk()
+            .map(|file| Request { scope: scope(inode, file), description: Some(description.id) }))
     })
 }
 
@@ -95,35 +97,40 @@ pub(crate) fn fsync(kernel: &mut Kernel, fd: i32) -> Outcome {
 
 /// For a directory, this is a full sync, because its entries are its data.
 pub(crate) fn fdatasync(kernel: &mut Kernel, fd: i32) -> Outcome {
+    const TO_END: u64 = 0;
     sync_file(kernel, fd, |inode, file| {
-        if inode.is_directory() { Scope::File(file) } else { Scope::Data { file, offset: 0, length: 0 } }
+        if inode.is_directory() { Scope::File(file) } else { Scope::Data { file, offset: 0, length: TO_END } }
     })
 }
 
 pub(crate) fn syncfs(kernel: &mut Kernel, fd: i32) -> Outcome {
     sync_scopes(kernel, |kernel| {
         let description = description(kernel, fd)?;
-        Ok(description.inode.on_disk().map(|_| (Scope::Everything, Some(description.id))))
+        let request = Request { scope: Scope::Everything, description: Some(description.id) };
+        Ok(description.inode.on_disk().is_some().then_some(request))
     })
 }
 
 /// Unlike `fsync`, `sync` has no way to report an I/O error.
 pub(crate) fn sync(kernel: &mut Kernel) -> Outcome {
+    let request = Request { scope: Scope::Everything, description: None };
     let outcome =
-        sync_scopes(kernel, |kernel| Ok(kernel.io.fixed().data.on_disk().map(|_| (Scope::Everything, None))));
+        sync_scopes(kernel, |kernel| Ok(kernel.io.fixed().data.on_disk().is_some().then_some(request)));
     if crate::io::errors::is_error(&outcome, Errno::IO) { Ok(0) } else { outcome }
 }
 
 pub(crate) fn msync(kernel: &mut Kernel, address: Address, length: u64, flags: i32) -> Outcome {
-    const BOTH: i32 = libc::MS_SYNC | libc::MS_ASYNC;
-    only_flags(flags, BOTH | libc::MS_INVALIDATE)?;
-    require(flags & BOTH != BOTH && address.is_multiple_of(BLOCK), Errno::INVAL)?;
+    const SYNC_AND_ASYNC: i32 = libc::MS_SYNC | libc::MS_ASYNC;
+    only_flags(flags, SYNC_AND_ASYNC | libc::MS_INVALIDATE)?;
+    require(flags & SYNC_AND_ASYNC != SYNC_AND_ASYNC && address.is_multiple_of(BLOCK), Errno::INVAL)?;
     sync_scopes(kernel, |kernel| {
-        let parts =
-            kernel.memory.files_in(address, length)?.into_iter().filter(|_| flags & libc::MS_SYNC != 0);
-        let scopes = parts.filter_map(|(mapped, offset, length)| {
+        let parts = kernel.memory.files_in(address, length)?;
+        if flags & libc::MS_SYNC == 0 {
+            return Ok(Vec::new());
+        }
+        let scopes = parts.into_iter().filter_map(|(mapped, offset, length)| {
             let (file, description) = kernel.io.mappings.origin(&mapped)?;
-            Some((Scope::Data { file, offset, length }, description))
+            Some(Request { scope: Scope::Data { file, offset, length }, description })
         });
         Ok(Vec::from_iter(scopes))
     })

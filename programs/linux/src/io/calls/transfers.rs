@@ -23,10 +23,14 @@ use std::rc::Rc;
 /// The parameters in which the ten variants of `read` and `write` differ.
 struct Request {
     side: Side,
+    /// `None` uses the description's offset, and advances it.
     position: Option<i64>,
     /// The flags of `preadv2`.
     flags: i32,
 }
+
+/// The offset with which `preadv2` and `pwritev2` use the description's own.
+const CURRENT_OFFSET: i64 = -1;
 
 const READ: Request = Request { side: Side::Receiving, position: None, flags: 0 };
 const WRITE: Request = Request { side: Side::Sending, position: None, flags: 0 };
@@ -48,11 +52,11 @@ pub(crate) fn pwrite(kernel: &mut Kernel, fd: i32, buffer: Address, count: usize
 }
 
 pub(crate) fn readv(kernel: &mut Kernel, fd: i32, parts: Address, count: usize) -> Outcome {
-    preadv2(kernel, fd, parts, count, -1, 0, 0)
+    READ.perform(kernel, fd, |kernel| Buffers::vector(kernel, parts, count))
 }
 
 pub(crate) fn writev(kernel: &mut Kernel, fd: i32, parts: Address, count: usize) -> Outcome {
-    pwritev2(kernel, fd, parts, count, -1, 0, 0)
+    WRITE.perform(kernel, fd, |kernel| Buffers::vector(kernel, parts, count))
 }
 
 pub(crate) fn preadv(kernel: &mut Kernel, fd: i32, parts: Address, count: usize, offset: i64) -> Outcome {
@@ -74,7 +78,7 @@ pub(crate) fn preadv2(
     _high: u64,
     flags: i32,
 ) -> Outcome {
-    let request = Request { position: (offset != -1).then_some(offset), flags, ..READ };
+    let request = Request { position: (offset != CURRENT_OFFSET).then_some(offset), flags, ..READ };
     request.perform(kernel, fd, |kernel| Buffers::vector(kernel, parts, count))
 }
 
@@ -87,7 +91,7 @@ pub(crate) fn pwritev2(
     _high: u64,
     flags: i32,
 ) -> Outcome {
-    let request = Request { position: (offset != -1).then_some(offset), flags, ..WRITE };
+    let request = Request { position: (offset != CURRENT_OFFSET).then_some(offset), flags, ..WRITE };
     request.perform(kernel, fd, |kernel| Buffers::vector(kernel, parts, count))
 }
 
@@ -111,7 +115,7 @@ fn transfer(
     let wait_limit = if may_wait { WaitLimit::of(description, timeout) } else { WaitLimit::None };
     let writes = matches!(side, Side::Sending);
     let transfer = Transfer { description, wait_limit, wants_all: writes };
-    if let Some(socket) = socket.filter(|_| !writes) {
+    if !writes && let Some(socket) = socket {
         socket.await_low_water(kernel, &transfer, buffers)?;
     }
     transfer.run(kernel, buffers, |kernel, buffers| {
@@ -136,23 +140,16 @@ impl Request {
             require(self.flags & !KNOWN == 0, Errno::OPNOTSUPP)?;
             let buffers = &mut buffers(kernel)?;
             let count = if description.endpoint.is_some() {
-                transfer(kernel, description, self.side, buffers, self.flags & libc::RWF_NOWAIT == 0)
+                let may_wait = self.flags & libc::RWF_NOWAIT == 0;
+                transfer(kernel, description, self.side, buffers, may_wait)
             } else if writes {
                 regular::write(kernel, description, buffers, position, self.open_flags(), |_, _| Ok(()))
             } else {
                 regular::read(kernel, description, buffers, position)
             }?;
-            // Remember the end of the output, so that a failure report can quote it.
-            if writes
-                && [libc::STDOUT_FILENO, libc::STDERR_FILENO].contains(&fd)
-                && kernel.reports_failures()
-                && let Ok(bytes) = buffers.end_of_first(kernel, count as usize, LastWrites::SIZE_MAX)
-            {
-                if fd == libc::STDERR_FILENO {
-                    kernel.hooks.on_stderr(kernel, &bytes);
-                }
-                let now = kernel.clock.now();
-                kernel.process_mut().last_writes.add(now, bytes);
+            let is_output = writes && [libc::STDOUT_FILENO, libc::STDERR_FILENO].contains(&fd);
+            if is_output && kernel.reports_failures() {
+                remember_output(kernel, fd, buffers, count as usize);
             }
             Ok(count)
         })
@@ -169,9 +166,20 @@ impl Request {
     }
 }
 
+/// Remembers the end of the `count` bytes that were just written, so that a failure report can quote it.
+fn remember_output(kernel: &mut Kernel, fd: i32, buffers: &Buffers, count: usize) {
+    let Ok(bytes) = buffers.end_of_first(kernel, count, LastWrites::SIZE_MAX) else { return };
+    if fd == libc::STDERR_FILENO {
+        kernel.hooks.on_stderr(kernel, &bytes);
+    }
+    let now = kernel.clock.now();
+    kernel.process_mut().last_writes.add(now, bytes);
+}
+
 /// Where a copy reads or writes: at the offset of a description, or at one in the program's memory.
 struct Cursor {
     description: Rc<Description>,
+    /// Where the program keeps the offset, or null to use the description's.
     address: Address,
     offset: u64,
 }
@@ -222,7 +230,8 @@ pub(crate) fn sendfile(kernel: &mut Kernel, to: i32, from: i32, offset: Address,
         } else if buffers.left() == 0 {
             return Ok(0);
         }
-        let count = transfer(kernel, target, Side::Sending, buffers, true)?;
+        let may_wait = true;
+        let count = transfer(kernel, target, Side::Sending, buffers, may_wait)?;
         source.advance(kernel, count)?;
         Ok(count)
     })
@@ -251,7 +260,8 @@ pub(crate) fn copy_file_range(
     let source = Cursor::new(kernel, source, from_offset)?;
     let target = Cursor::new(kernel, target, to_offset)?;
     let buffers = &mut source.buffers(kernel, count)?;
-    require(!is_one_file || buffers.left() as u64 <= source.offset.abs_diff(target.offset), Errno::INVAL)?;
+    let overlaps = is_one_file && source.offset.abs_diff(target.offset) < buffers.left() as u64;
+    require(!overlaps, Errno::INVAL)?;
     regular::write(kernel, &target.description, buffers, Some(target.offset), 0, |kernel, count| {
         source.advance(kernel, count)?;
         target.advance(kernel, count)
@@ -271,6 +281,7 @@ pub(crate) fn lseek(kernel: &mut Kernel, fd: i32, offset: i64, whence: i32) -> O
         libc::SEEK_SET => 0_u64.checked_add_signed(offset),
         libc::SEEK_CUR => description.offset.get().checked_add_signed(offset),
         libc::SEEK_END => size.checked_add_signed(offset),
+        // `SEEK_DATA` or `SEEK_HOLE`.
         _ => {
             let offset = offset as u64;
             let wants_hole = whence == libc::SEEK_HOLE;
@@ -287,23 +298,28 @@ pub(crate) fn lseek(kernel: &mut Kernel, fd: i32, offset: i64, whence: i32) -> O
 
 /// Lists a directory from a snapshot that is taken when its first entry is read.
 pub(crate) fn getdents64(kernel: &mut Kernel, fd: i32, buffer: Address, room: u32) -> Outcome {
+    /// The size of a `linux_dirent64` with an empty name and its terminating zero.
+    const ENTRY_SIZE_MIN: usize = 20;
+    const ENTRY_ALIGNMENT: usize = 8;
+    /// Turns the file type of a mode into a `d_type`.
+    const TYPE_SHIFT: u32 = 12;
     let description = description(kernel, fd)?;
     let inode = &description.inode;
     inode.directory()?;
     require(!inode.is_removed(), Errno::NOENT)?;
     let mut position = description.offset.get();
     if position == 0 || !matches!(*description.view.borrow(), View::Listing(_)) {
-        let names = list(kernel, inode)?.into_iter().map(|(name, it)| ListedName {
+        let names = list(kernel, inode)?.into_iter().map(|(name, child)| ListedName {
             name,
-            number: it.shown_number,
-            kind: it.kind(),
+            number: child.shown_number,
+            kind: child.kind(),
         });
         description.view.replace(View::Listing(names.collect()));
     }
     let View::Listing(names) = &*description.view.borrow() else { unreachable!("it has just been set") };
     let mut bytes = Vec::new();
     for entry in names.iter().skip(position as usize) {
-        let length = (20 + entry.name.len()).next_multiple_of(8);
+        let length = (ENTRY_SIZE_MIN + entry.name.len()).next_multiple_of(ENTRY_ALIGNMENT);
         let end = bytes.len() + length;
         if (room as usize) < end {
             require(!bytes.is_empty(), Errno::INVAL)?;
@@ -313,7 +329,7 @@ pub(crate) fn getdents64(kernel: &mut Kernel, fd: i32, buffer: Address, room: u3
         // The fields of a `linux_dirent64`.
         bytes.extend(bytes_of(&[entry.number, position]));
         bytes.extend(bytes_of(&(length as u16)));
-        bytes.push((entry.kind >> 12) as u8);
+        bytes.push((entry.kind >> TYPE_SHIFT) as u8);
         bytes.extend(&entry.name);
         bytes.resize(end, 0);
     }

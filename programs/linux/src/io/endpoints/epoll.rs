@@ -1,7 +1,7 @@
 //! Implements epoll. As in Linux, a change in readiness puts a watch on a ready list, and a wait examines only that
 //! list.
 
-use crate::io::description::{Description, Endpoint, limit_wait};
+use crate::io::description::{Description, Endpoint, limit_wait, timeout_in_nanoseconds};
 use crate::io::descriptors::{description, install, with_description};
 use crate::io::errors::{only_flags, require};
 use crate::io::wait_queue::{
@@ -68,13 +68,15 @@ pub(crate) fn epoll_ctl(
     let target = description(kernel, fd)?;
     let endpoint = target.endpoint.as_ref().ok_or(Errno::PERM)?;
     let queue = endpoint.queue().ok_or(Errno::PERM)?;
-    let epoll = instance.endpoint_as::<Epoll>().filter(|_| instance.id != target.id).ok_or(Errno::INVAL)?;
+    let epoll = instance.endpoint_as::<Epoll>().ok_or(Errno::INVAL)?;
+    require(instance.id != target.id, Errno::INVAL)?;
     require(event.events & EXCLUSIVE == 0 || operation == libc::EPOLL_CTL_ADD, Errno::INVAL)?;
     let key = (fd, target.id);
     match operation {
         libc::EPOLL_CTL_ADD => {
             require(!epoll.watches.borrow().contains_key(&key), Errno::EXIST)?;
-            require(!target.endpoint_as::<Epoll>().is_some_and(|inner| inner.reaches(&epoll)), Errno::LOOP)?;
+            let forms_cycle = target.endpoint_as::<Epoll>().is_some_and(|inner| inner.reaches(&epoll));
+            require(!forms_cycle, Errno::LOOP)?;
             epoll.forget_closed(fd);
             if endpoint.changes_silently() {
                 epoll.silent.borrow_mut().insert(key);
@@ -92,6 +94,7 @@ pub(crate) fn epoll_ctl(
         libc::EPOLL_CTL_MOD => {}
         _ => return Err(Errno::INVAL.into()),
     }
+    // Both a new and a modified watch get the data and the interest of `event`.
     let trigger = {
         let mut watches = epoll.watches.borrow_mut();
         let watch = watches.get_mut(&key).ok_or(Errno::NOENT)?;
@@ -112,7 +115,7 @@ pub(crate) fn epoll_wait(
     room: i32,
     milliseconds: i32,
 ) -> Outcome {
-    wait(kernel, fd, events, room, u64::try_from(milliseconds).ok().map(|timeout| timeout * 1_000_000))
+    wait(kernel, fd, events, room, timeout_in_nanoseconds(milliseconds))
 }
 
 pub(crate) fn epoll_pwait(
@@ -144,18 +147,19 @@ pub(crate) fn epoll_pwait2(
 
 fn wait(kernel: &mut Kernel, fd: i32, events: Address, room: i32, timeout: Option<u64>) -> Outcome {
     with_description(kernel, fd, |kernel, description| {
-        let epoll = description.endpoint_as::<Epoll>().filter(|_| room > 0).ok_or(Errno::INVAL)?;
+        let epoll = description.endpoint_as::<Epoll>().ok_or(Errno::INVAL)?;
+        require(room > 0, Errno::INVAL)?;
         let count = epoll.report(kernel, events, room as u64)?;
         let deadline = timeout.map(|timeout| kernel.attempt().began + timeout);
         if count == 0 && description.has_withheld(kernel) {
-            // Fail with `EINTR`, as Linux does after SIGCONT, so that an event loop runs its overdue timers before it
-            // reads.
+            // If the timeout passed before the host's pause ended, fail with `EINTR`, as Linux does after SIGCONT. An
+            // event loop then runs its overdue timers before it reads.
             let is_overdue = deadline.is_some_and(|deadline| deadline < kernel.io.withheld.since);
-            return Err(if is_overdue && timeout != Some(0) {
-                Errno::INTR.into()
-            } else {
-                await_next_part()
-            });
+            let only_polls = timeout == Some(0);
+            if is_overdue && !only_polls {
+                return Err(Errno::INTR.into());
+            }
+            return Err(await_next_part());
         }
         if count > 0 || deadline.is_some_and(|deadline| deadline <= kernel.clock.now()) {
             return Ok(count);
@@ -189,15 +193,23 @@ impl Epoll {
     }
 
     fn silent_descriptions(&self) -> Vec<Rc<Description>> {
-        self.silent.borrow().iter().filter_map(|key| Some(self.watched(key)?.0)).collect()
+        self.silent
+            .borrow()
+            .iter()
+            .filter_map(|key| self.watched(key))
+            .map(|(description, _)| description)
+            .collect()
     }
 
     /// Whether this instance is `other`, or watches it directly or through further instances.
     fn reaches(&self, other: &Self) -> bool {
-        let mut inner = self.silent_descriptions().into_iter().filter_map(|it| it.endpoint_as::<Self>());
-        std::ptr::eq(self, other) || inner.any(|inner| inner.reaches(other))
+        // An epoll instance changes silently, so all nested ones are among these.
+        let mut nested =
+            self.silent_descriptions().into_iter().filter_map(|watched| watched.endpoint_as::<Self>());
+        std::ptr::eq(self, other) || nested.any(|inner| inner.reaches(other))
     }
 
+    /// Asks each silent endpoint for its readiness, which makes it wake its queue if it has changed.
     fn notice_silent_changes(&self, kernel: &mut Kernel) {
         for description in self.silent_descriptions() {
             description.readiness(kernel);
@@ -215,6 +227,7 @@ impl Epoll {
     fn report(&self, kernel: &mut Kernel, address: Address, room: u64) -> Result<u64> {
         self.notice_silent_changes(kernel);
         let mut count = 0;
+        // Visit each listed watch once. A level-triggered one returns to the end of the list.
         for _ in 0..self.ready.len() {
             let Some(trigger) = self.ready.pop() else { continue };
             let Some(event) = self.event(kernel, &trigger) else { continue };
@@ -256,7 +269,7 @@ impl Endpoint for Epoll {
             .borrow()
             .values()
             .filter_map(|watch| watch.description.upgrade())
-            .any(|it| it.has_withheld(kernel))
+            .any(|description| description.has_withheld(kernel))
     }
 
     fn add_causes(&self, kernel: &Kernel, wait: &mut Wait) {

@@ -30,6 +30,7 @@ struct Setting {
     clock: i32,
     /// The time of the next expiry.
     expiry: u64,
+    /// 0 for a timer that expires only once.
     interval: u64,
 }
 
@@ -69,6 +70,7 @@ pub(crate) fn timerfd_settime(
     } else {
         Setting { clock: timer.clock, expiry: value, interval }
     };
+    // A value of 0 disarms the timer.
     timer.setting.set((value > 0).then_some(setting));
     kernel.note_timer(kernel.clock.deadline_at(setting.clock, setting.expiry).unwrap_or(0));
     timer.expirations.set(0);
@@ -97,23 +99,27 @@ fn wall_offset(kernel: &Kernel) -> u64 {
 }
 
 impl Timer {
+    /// Catches up with the clock. Nothing runs when a timer expires, so each use of the timer calls this.
     fn count_expirations(&self, kernel: &mut Kernel) {
-        if self.watched_offset.get().is_some_and(|offset| offset != wall_offset(kernel)) {
+        let was_clock_set = self.watched_offset.get().is_some_and(|offset| offset != wall_offset(kernel));
+        if was_clock_set {
             self.watched_offset.set(Some(wall_offset(kernel)));
             self.is_canceled.set(true);
             self.expirations.set(1);
             self.queue.wake(kernel, READABLE);
         }
-        let Some(setting) = self.setting.get().filter(|_| !kernel.holds_timers) else { return };
-        let Some(late) =
-            kernel.clock.read(setting.clock).ok().and_then(|now| now.checked_sub(setting.expiry))
-        else {
+        if kernel.holds_timers {
             return;
-        };
-        let count = 1 + late.checked_div(setting.interval).unwrap_or(0);
+        }
+        let Some(setting) = self.setting.get() else { return };
+        let Ok(now) = kernel.clock.read(setting.clock) else { return };
+        let Some(overdue_by) = now.checked_sub(setting.expiry) else { return };
+        let count = 1 + overdue_by.checked_div(setting.interval).unwrap_or(0);
         let next = Setting { expiry: setting.expiry + count * setting.interval, ..setting };
         self.setting.set((setting.interval > 0).then_some(next));
-        if self.expirations.replace(self.expirations.get() + count) == 0 {
+        let unread = self.expirations.get();
+        self.expirations.set(unread + count);
+        if unread == 0 {
             self.queue.wake(kernel, READABLE);
         }
     }
@@ -130,7 +136,7 @@ impl Timer {
 
 impl Endpoint for Timer {
     fn read(&self, kernel: &mut Kernel, buffers: &mut Buffers) -> Result<()> {
-        require(8 <= buffers.left(), Errno::INVAL)?;
+        require(size_of::<u64>() <= buffers.left(), Errno::INVAL)?;
         self.count_expirations(kernel);
         require(self.expirations.get() > 0, Errno::AGAIN)?;
         let count = self.expirations.take();

@@ -8,7 +8,7 @@ use super::paths::{Place, list};
 use super::reports::{report_bytes, report_name};
 use super::times::file_time;
 use super::volume::{Volume, VolumeKind};
-use super::watches::{notify, notify_directory, notify_lost_name, notify_rename, notify_self};
+use super::watches::{NO_COOKIE, notify, notify_directory, notify_lost_name, notify_rename, notify_self};
 use crate::io::errors::require;
 use crate::kernel::Kernel;
 use crate::machine::boot::HostFault;
@@ -22,7 +22,8 @@ pub(in crate::io) use super::reports::PART_SIZE;
 /// The maximum file size of ext4.
 pub(in crate::io) const SIZE_MAX: u64 = (16 << 40) - BLOCK;
 
-/// The number of free blocks, for a call whose result reveals whether there are any. A full volume is recorded.
+/// The number of free blocks, for a call whose result reveals whether there are any. If there are none, it notes
+/// that the volume has lacked space.
 pub(in crate::io) fn shown_free_blocks(inode: &Inode) -> u64 {
     let free = free_blocks(inode);
     inode.volume.has_lacked_space.update(|has_lacked| has_lacked || free == 0);
@@ -42,7 +43,7 @@ fn free_blocks(inode: &Inode) -> u64 {
     if is_full { 0 } else { volume.total_blocks.saturating_sub(volume.usage.blocks.get()) }
 }
 
-fn check_directory(kernel: &Kernel, place: &Place) -> Result<()> {
+fn check_may_change_directory(kernel: &Kernel, place: &Place) -> Result<()> {
     place.directory.check_access(kernel.credentials(), libc::W_OK)?;
     require(!place.directory.is_removed(), Errno::NOENT)
 }
@@ -50,12 +51,15 @@ fn check_directory(kernel: &Kernel, place: &Place) -> Result<()> {
 fn check_new_name(kernel: &Kernel, place: &Place, is_directory: bool) -> Result<()> {
     require(place.inode.is_none(), Errno::EXIST)?;
     require(is_directory || !place.ends_in_slash, Errno::NOENT)?;
-    check_directory(kernel, place)
+    check_may_change_directory(kernel, place)
 }
 
 /// Creates a file that has no name yet.
 pub(in crate::io) fn new_inode(kernel: &mut Kernel, volume: &Rc<Volume>, mode: u32, body: Body) -> Rc<Inode> {
-    let freed = volume.take_freed_number().inspect(|_| kernel.note_fault_effect(HostFault::ReusedInodes));
+    let freed = volume.take_freed_number();
+    if freed.is_some() {
+        kernel.note_fault_effect(HostFault::ReusedInodes);
+    }
     let number = volume.take_number();
     // On a shared volume, programs see the simulator's numbers, because only those are the same on all hosts.
     let shown_number =
@@ -70,7 +74,9 @@ pub(in crate::io) fn new_inode(kernel: &mut Kernel, volume: &Rc<Volume>, mode: u
 pub(in crate::io) fn create(kernel: &mut Kernel, place: &Place, mode: u32, body: Body) -> Result<Rc<Inode>> {
     let is_directory = matches!(body, Body::Directory(_));
     check_new_name(kernel, place, is_directory)?;
-    require(!is_directory || shown_free_blocks(&place.directory) > 0, Errno::NOSPC)?;
+    if is_directory {
+        require(shown_free_blocks(&place.directory) > 0, Errno::NOSPC)?;
+    }
     prepare_change(kernel, place)?;
     let inode = new_inode(kernel, &place.directory.volume, mode, body);
     place.directory.pass_group_to(&inode);
@@ -109,12 +115,13 @@ fn add_name(
         report_name(kernel, directory, &place.name, inode, number)?;
     }
     place.directory.attach(&place.name, inode);
-    notify_directory(kernel, &place.directory, &place.name, inode, libc::IN_CREATE, 0);
+    notify_directory(kernel, &place.directory, &place.name, inode, libc::IN_CREATE, NO_COOKIE);
     Ok(())
 }
 
 pub(in crate::io) fn link(kernel: &mut Kernel, inode: &Rc<Inode>, place: &Place) -> Result<()> {
-    check_new_name(kernel, place, false)?;
+    let is_directory = false;
+    check_new_name(kernel, place, is_directory)?;
     require(inode.mount() == place.directory.mount(), Errno::XDEV)?;
     require(!inode.is_directory(), Errno::PERM)?;
     store(kernel, inode)?;
@@ -126,11 +133,13 @@ pub(in crate::io) fn link(kernel: &mut Kernel, inode: &Rc<Inode>, place: &Place)
 
 /// Checks that a file may lose this name. Files that the host itself placed over a writable root may not.
 fn check_unlink(kernel: &Kernel, place: &Place, inode: &Inode) -> Result<()> {
-    check_directory(kernel, place)?;
+    check_may_change_directory(kernel, place)?;
     place.directory.check_unlink(kernel.credentials(), inode)?;
-    let is_known = |inode: &Inode| inode.stored.get().is_some() || inode.origin.is_some();
-    let is_cover = inode.volume.kind == VolumeKind::Disk && is_known(&place.directory) && !is_known(inode);
-    require(!is_cover && inode.mount() == place.directory.mount(), Errno::BUSY)
+    let is_stored_or_from_layer = |inode: &Inode| inode.stored.get().is_some() || inode.origin.is_some();
+    let is_placed_by_host = inode.volume.kind == VolumeKind::Disk
+        && is_stored_or_from_layer(&place.directory)
+        && !is_stored_or_from_layer(inode);
+    require(!is_placed_by_host && inode.mount() == place.directory.mount(), Errno::BUSY)
 }
 
 /// Checks that a name may be removed. `wants_directory` says whether it must be a directory, or must not be one.
@@ -142,7 +151,8 @@ fn check_removal(kernel: &mut Kernel, place: &Place, inode: &Rc<Inode>, wants_di
     match &inode.body {
         Body::Directory(_) if !wants_directory => Err(Errno::ISDIR.into()),
         Body::Directory(_) if inode.origin.is_some() => {
-            require(list(kernel, inode)?.len() == 2, Errno::NOTEMPTY)
+            let has_only_dots = list(kernel, inode)?.len() == 2;
+            require(has_only_dots, Errno::NOTEMPTY)
         }
         Body::Directory(directory) => {
             require(directory.source.is_none() || is_in_real_tmp, Errno::BUSY)?;
@@ -167,7 +177,9 @@ fn release(kernel: &mut Kernel, inode: &Rc<Inode>) {
         if kernel.boot.has(HostFault::ReusedInodes) && !volume.is_shared.get() {
             volume.removed.borrow_mut().insert(inode.shown_number, Rc::<Inode>::downgrade(inode));
         }
-    } else if let Some(file) = inode.stored.take().filter(|_| inode.content().is_ok()) {
+    } else if let Some(file) = inode.stored.take()
+        && inode.content().is_ok()
+    {
         // No later start can find it, so the simulator need not hold its bytes.
         volume.report(kernel, Call::Resize { file, size: 0 });
     }
@@ -184,20 +196,23 @@ pub(in crate::io) fn remove(kernel: &mut Kernel, place: &Place, wants_directory:
     check_removal(kernel, place, &inode, wants_directory)?;
     prepare_change(kernel, place)?;
     place.directory.touch(kernel);
-    // The simulator does not know a real file in /tmp.
-    if let Some(directory) = inode.stored.get().and(place.directory.stored.get()) {
+    // Report the removal only if the simulator stores the file, which it doesn't for a real file in /tmp.
+    if inode.stored.get().is_some()
+        && let Some(directory) = place.directory.stored.get()
+    {
         inode.volume.report(kernel, Call::Remove { directory, name: inode.volume.stored_name(&place.name)? });
     }
     place.directory.detach(&place.name);
     note_lost_name(kernel, &inode);
-    notify_directory(kernel, &place.directory, &place.name, &inode, libc::IN_DELETE, 0);
+    notify_directory(kernel, &place.directory, &place.name, &inode, libc::IN_DELETE, NO_COOKIE);
     Ok(())
 }
 
 /// Whether `directory` is `ancestor`, or below it.
 fn is_within(directory: &Rc<Inode>, ancestor: &Rc<Inode>) -> bool {
     let parent = directory.parent();
-    Rc::ptr_eq(directory, ancestor) || !Rc::ptr_eq(directory, &parent) && is_within(&parent, ancestor)
+    let is_root = Rc::ptr_eq(directory, &parent);
+    Rc::ptr_eq(directory, ancestor) || (!is_root && is_within(&parent, ancestor))
 }
 
 pub(in crate::io) fn rename(kernel: &mut Kernel, from: &Place, to: &Place, may_replace: bool) -> Result<()> {
@@ -207,8 +222,8 @@ pub(in crate::io) fn rename(kernel: &mut Kernel, from: &Place, to: &Place, may_r
     require(may_replace || to.inode.is_none(), Errno::EXIST)?;
     require(inode.is_directory() || !to.ends_in_slash, Errno::NOTDIR)?;
     require(!is_within(&to.directory, &inode), Errno::INVAL)?;
-    check_directory(kernel, from)?;
-    check_directory(kernel, to)?;
+    check_may_change_directory(kernel, from)?;
+    check_may_change_directory(kernel, to)?;
     require(super::real_tmp::entry_with(&inode).is_none(), Errno::XDEV)?;
     check_unlink(kernel, from, &inode)?;
     if let Some(replaced) = &to.inode {
@@ -257,21 +272,22 @@ pub(in crate::io) fn write(kernel: &mut Kernel, inode: &Inode, offset: u64, data
     let whole_length = data.len();
     let data = &data[..fitting_length(inode, &content, &wanted) as usize];
     require(!data.is_empty(), Errno::NOSPC)?;
-    let mut known_size = content.size();
+    let mut reported_size = content.size();
     let changed = content.write(offset, data)?;
     check_data_limit(kernel, inode)?;
     inode.touch(kernel);
     if let Some(file) = inode.stored.get() {
         for part in changed {
-            known_size = known_size.max(offset + part.end as u64);
-            // The rest of the write didn't fit, or consists of zero blocks, which stay holes.
+            reported_size = reported_size.max(offset + part.end as u64);
+            // Tell the simulator if this is only a part of the write. The rest didn't fit, or consists of zero blocks,
+            // which stay holes.
             if part.len() < whole_length && inode.on_disk().is_some() {
                 kernel.output.call(&Call::PartOfWrite { length: whole_length as u64 });
             }
             let start = offset + part.start as u64;
             inode.volume.report(kernel, Call::Write { file, offset: start, data: data[part].to_vec() });
         }
-        if known_size < content.size() {
+        if reported_size < content.size() {
             inode.volume.report(kernel, Call::Resize { file, size: content.size() });
         }
     }
@@ -284,7 +300,9 @@ pub(in crate::io) fn resize(kernel: &mut Kernel, inode: &Inode, size: u64) -> Re
     require(size <= SIZE_MAX, Errno::FBIG)?;
     let mut content = inode.content()?.borrow_mut();
     inode.touch(kernel);
-    if let Some(file) = inode.stored.get().filter(|_| size != content.size()) {
+    if let Some(file) = inode.stored.get()
+        && size != content.size()
+    {
         inode.volume.report(kernel, Call::Resize { file, size });
     }
     content.resize(size)?;

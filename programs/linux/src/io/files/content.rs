@@ -27,8 +27,9 @@ pub(in crate::io) struct Content {
     size: u64,
     /// The memfd, which is as long as the file. It is `None` while the file contains only zeros and shared bytes.
     memory: Option<Rc<OwnedFd>>,
-    /// The byte ranges that are in `store`, each with the difference between its position there and its file offset.
+    /// The byte ranges that are still in `store`, each with its position there minus its file offset, wrapping.
     shared: RangeMap<u64, u64>,
+    /// The simulator's file of extents, if `shared` refers to it.
     store: Option<Rc<OwnedFd>>,
     /// The numbers of the blocks that take space.
     allocated: RangeSet<u64>,
@@ -39,8 +40,14 @@ pub(in crate::io) struct Content {
     /// Whether a mapping may have changed blocks that are not in `written`.
     is_mapped: bool,
     usage: Rc<Usage>,
-    /// This file's share of `usage`, in blocks and in bytes of data.
-    share: (u64, u64),
+    own_usage: FileUsage,
+}
+
+/// What one file contributes to its volume's [`Usage`].
+#[derive(Clone, Copy, Default)]
+struct FileUsage {
+    blocks: u64,
+    data_bytes: u64,
 }
 
 /// The numbers of the blocks that overlap these bytes.
@@ -48,7 +55,7 @@ pub(in crate::io) fn blocks_of(bytes: &Range<u64>) -> Range<u64> {
     bytes.start / BLOCK..bytes.end.div_ceil(BLOCK)
 }
 
-fn count(blocks: &RangeSet<u64>) -> u64 {
+fn count_blocks(blocks: &RangeSet<u64>) -> u64 {
     blocks.iter().map(|range| range.end - range.start).sum()
 }
 
@@ -66,9 +73,10 @@ pub(in crate::io) fn read_exactly(real: &OwnedFd, offset: u64, length: usize) ->
 fn read_into(real: &OwnedFd, offset: u64, bytes: &mut [u8]) -> Option<()> {
     let mut done = 0;
     while done < bytes.len() {
-        done += rustix::io::pread(real, &mut bytes[done..], offset + done as u64)
-            .ok()
-            .filter(|read| *read > 0)?;
+        match rustix::io::pread(real, &mut bytes[done..], offset + done as u64) {
+            Ok(0) | Err(_) => return None,
+            Ok(count) => done += count,
+        }
     }
     Some(())
 }
@@ -85,7 +93,7 @@ impl Content {
             written: RangeSet::new(),
             is_mapped: false,
             usage: Rc::clone(usage),
-            share: (0, 0),
+            own_usage: FileUsage::default(),
         }
     }
 
@@ -94,22 +102,29 @@ impl Content {
     }
 
     pub(in crate::io) fn blocks(&self) -> u64 {
-        self.share.0
+        self.own_usage.blocks
     }
 
     pub(in crate::io) fn read(&self, offset: u64, most: usize) -> Result<Vec<u8>> {
         let length = self.size.saturating_sub(offset).min(most as u64) as usize;
         let wanted = offset..offset + length as u64;
         let mut bytes = vec![0; length];
-        let own = self.shared.gaps(&wanted).map(|gap| (gap, &self.memory, 0));
-        let shared =
-            self.shared.overlapping(&wanted).map(|(part, shift)| (part.clone(), &self.store, *shift));
-        for (part, source, shift) in own.chain(shared) {
-            let Some(source) = source else { continue };
+        let mut copy_part = |part: &Range<u64>, source: &OwnedFd, shift: u64| {
             let start = part.start.max(wanted.start);
             let end = part.end.min(wanted.end);
             let target = &mut bytes[(start - offset) as usize..(end - offset) as usize];
-            read_into(source, start.wrapping_add(shift), target).ok_or_else(|| refused(Errno::IO))?;
+            read_into(source, start.wrapping_add(shift), target).ok_or_else(|| refused(Errno::IO))
+        };
+        // Without a memfd, the bytes outside the store are zeros.
+        if let Some(memory) = &self.memory {
+            for gap in self.shared.gaps(&wanted) {
+                copy_part(&gap, memory, 0)?;
+            }
+        }
+        if let Some(store) = &self.store {
+            for (part, shift) in self.shared.overlapping(&wanted) {
+                copy_part(part, store, *shift)?;
+            }
         }
         Ok(bytes)
     }
@@ -123,7 +138,9 @@ impl Content {
             let part_start = (block * BLOCK).max(offset) - offset;
             let part_end = ((block + 1) * BLOCK).min(end) - offset;
             let part = part_start as usize..part_end as usize;
-            if !self.is_mapped && data[part.clone()] == ZEROS && !self.written.contains(&block) {
+            let stays_zeros =
+                !self.is_mapped && data[part.clone()] == ZEROS && !self.written.contains(&block);
+            if stays_zeros {
                 continue;
             }
             match changed.last_mut() {
@@ -132,18 +149,19 @@ impl Content {
             }
         }
         for part in &changed {
-            self.put(offset + part.start as u64, &data[part.clone()])?;
-            self.size = self.size.max(offset + part.end as u64);
-            self.written.insert(blocks_of(&(offset + part.start as u64..offset + part.end as u64)));
+            let in_file = offset + part.start as u64..offset + part.end as u64;
+            self.write_to_memory(in_file.start, &data[part.clone()])?;
+            self.size = self.size.max(in_file.end);
+            self.written.insert(blocks_of(&in_file));
         }
         if self.size < end {
             self.resize(end)?;
         }
-        self.fill(&(offset..end));
+        self.mark_filled(&(offset..end));
         Ok(changed)
     }
 
-    fn put(&mut self, offset: u64, data: &[u8]) -> Result<()> {
+    fn write_to_memory(&mut self, offset: u64, data: &[u8]) -> Result<()> {
         let memory = self.memory()?;
         let mut done = 0;
         while done < data.len() {
@@ -161,6 +179,7 @@ impl Content {
         self.shared.insert(bytes, (extent.slot * SLOT_SIZE).wrapping_sub(extent.offset));
     }
 
+    /// Stops reading these bytes from the simulator's store.
     fn unshare(&mut self, bytes: Range<u64>) {
         if !self.shared.is_empty() && !bytes.is_empty() {
             self.shared.remove(bytes);
@@ -173,9 +192,7 @@ impl Content {
         }
         if size <= self.size {
             self.unshare(size..self.size);
-            self.allocated.remove(size.div_ceil(BLOCK)..u64::MAX);
-            self.filled.remove(size.div_ceil(BLOCK)..u64::MAX);
-            self.written.remove(size.div_ceil(BLOCK)..u64::MAX);
+            self.free_blocks(size.div_ceil(BLOCK)..u64::MAX);
         }
         self.size = size;
         self.update_usage();
@@ -203,10 +220,10 @@ impl Content {
     /// Notes that a mapping has changed these bytes.
     pub(in crate::io) fn mark_written(&mut self, bytes: &Range<u64>) {
         self.written.insert(blocks_of(bytes));
-        self.fill(bytes);
+        self.mark_filled(bytes);
     }
 
-    fn fill(&mut self, bytes: &Range<u64>) {
+    fn mark_filled(&mut self, bytes: &Range<u64>) {
         if !bytes.is_empty() {
             self.filled.insert(blocks_of(bytes));
         }
@@ -222,12 +239,16 @@ impl Content {
         self.unshare(bytes.clone());
         let whole = bytes.start.div_ceil(BLOCK)..bytes.end / BLOCK;
         if !whole.is_empty() {
-            self.allocated.remove(whole.clone());
-            self.filled.remove(whole.clone());
-            self.written.remove(whole);
+            self.free_blocks(whole);
             self.update_usage();
         }
         Ok(())
+    }
+
+    fn free_blocks(&mut self, blocks: Range<u64>) {
+        self.allocated.remove(blocks.clone());
+        self.filled.remove(blocks.clone());
+        self.written.remove(blocks);
     }
 
     /// The parts of these bytes that may be nonzero, up to the end of the file.
@@ -251,19 +272,22 @@ impl Content {
     /// The next hole or the next data at or after `offset`. The end of the file counts as a hole.
     pub(in crate::io) fn seek(&self, offset: u64, wants_hole: bool) -> Option<u64> {
         let rest = blocks_of(&(offset..self.size));
-        let block = match (self.is_mapped, wants_hole) {
-            (true, true) => rest.end,
-            (true, false) => rest.start,
-            (false, true) => self.filled.gaps(&rest).next().map_or(rest.end, |gap| gap.start),
-            (false, false) => self.filled.overlapping(&rest).next()?.start,
+        let block = if self.is_mapped {
+            // A mapping may have written to any block, so the whole file counts as data.
+            if wants_hole { rest.end } else { rest.start }
+        } else if wants_hole {
+            self.filled.gaps(&rest).next().map_or(rest.end, |gap| gap.start)
+        } else {
+            self.filled.overlapping(&rest).next()?.start
         };
         Some((block * BLOCK).clamp(offset, self.size))
     }
 
+    /// The memfd, after the bytes that were still in the store have been copied into it.
     pub(in crate::io) fn memory_to_map(&mut self) -> Result<Rc<OwnedFd>> {
         self.is_mapped = true;
         while let Some((bytes, _)) = self.shared.first_range_value() {
-            self.put(bytes.start, &self.read(bytes.start, (bytes.end - bytes.start) as usize)?)?;
+            self.write_to_memory(bytes.start, &self.read(bytes.start, (bytes.end - bytes.start) as usize)?)?;
         }
         self.memory()
     }
@@ -280,19 +304,21 @@ impl Content {
     }
 
     fn update_usage(&mut self) {
-        self.set_share(count(&self.allocated), self.size.min(count(&self.written) * BLOCK));
+        let blocks = count_blocks(&self.allocated);
+        let data_bytes = self.size.min(count_blocks(&self.written) * BLOCK);
+        self.set_own_usage(FileUsage { blocks, data_bytes });
     }
 
-    fn set_share(&mut self, blocks: u64, data_bytes: u64) {
-        let before = std::mem::replace(&mut self.share, (blocks, data_bytes));
-        self.usage.blocks.update(|sum| sum - before.0 + blocks);
-        self.usage.data_bytes.update(|sum| sum - before.1 + data_bytes);
+    fn set_own_usage(&mut self, new: FileUsage) {
+        let old = std::mem::replace(&mut self.own_usage, new);
+        self.usage.blocks.update(|sum| sum - old.blocks + new.blocks);
+        self.usage.data_bytes.update(|sum| sum - old.data_bytes + new.data_bytes);
     }
 }
 
 /// A file keeps its space while a name, a description or a mapping refers to it.
 impl Drop for Content {
     fn drop(&mut self) {
-        self.set_share(0, 0);
+        self.set_own_usage(FileUsage::default());
     }
 }

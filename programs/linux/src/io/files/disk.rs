@@ -34,7 +34,7 @@ pub(in crate::io) fn load(kernel: &mut Kernel, host: &HostStart) -> Result<Rc<In
 /// Loads `files` into the volume of `top`. A file without stored attributes appears to have been written at this start.
 pub(in crate::io) fn load_below(kernel: &mut Kernel, top: &Rc<Inode>, files: &[StoredFile]) -> Result<()> {
     let volume = &top.volume;
-    let first = top.stored.get().expect("the simulator knows the top directory");
+    let top_file = top.stored.get().expect("the simulator knows the top directory");
     let shown_number =
         |stored: &StoredFile| stored.attributes.map_or(stored.file, |attributes| attributes.inode);
     volume.next_number.update(|next| files.iter().map(|stored| stored.file + 1).fold(next, u64::max));
@@ -42,27 +42,31 @@ pub(in crate::io) fn load_below(kernel: &mut Kernel, top: &Rc<Inode>, files: &[S
     volume.next_shown_number.set(after_shown_numbers.fold(volume.next_number.get(), u64::max));
     // The simulator can't tell a hole from allocated space. Files count as sparse only if they wouldn't fit otherwise.
     let is_dense = files.iter().map(|file| file.size.div_ceil(BLOCK)).sum::<u64>() <= volume.total_blocks;
-    let mut inodes = BTreeMap::from([(first, Rc::clone(top))]);
-    let mut taken = BTreeSet::new();
-    for stored in files.iter().filter(|stored| stored.file != first) {
+    let mut inodes = BTreeMap::from([(top_file, Rc::clone(top))]);
+    let mut used_shown_numbers = BTreeSet::new();
+    for stored in files.iter().filter(|stored| stored.file != top_file) {
         let mut inode = load_file(kernel, volume, stored)?;
         super::layers::reconnect(kernel, &mut inode, stored)?;
-        if let Some(content) = inode.content().ok().filter(|_| is_dense) {
+        if is_dense && let Ok(content) = inode.content() {
             content.borrow_mut().allocate(&(0..stored.size));
         }
-        // Two files can have the same number, if a power loss brought back a removed file whose number was reused.
+        // Give the file a new number if another one has the same. That happens if a power loss brought back a removed
+        // file whose number was reused.
         let number = shown_number(stored);
-        inode.shown_number = if taken.insert(number) { number } else { volume.take_shown_number() };
+        inode.shown_number =
+            if used_shown_numbers.insert(number) { number } else { volume.take_shown_number() };
         inodes.insert(stored.file, Rc::new(inode));
     }
+    // Now that all inodes exist, link them into their directories.
     for stored in files {
+        let inode = &inodes[&stored.file];
         match &stored.attributes {
-            Some(attributes) => set_attributes(kernel, &inodes[&stored.file], attributes),
-            None => inodes[&stored.file].times.set(Times::all(file_time(kernel))),
+            Some(attributes) => set_attributes(kernel, inode, attributes),
+            None => inode.times.set(Times::all(file_time(kernel))),
         }
-        kernel.io.shared_volumes.add(stored.file, &inodes[&stored.file]);
+        kernel.io.shared_volumes.add(stored.file, inode);
         for (name, file) in &stored.entries {
-            inodes[&stored.file].attach(&volume.loaded_name(name), &inodes[file]);
+            inode.attach(&volume.loaded_name(name), &inodes[file]);
         }
     }
     Ok(())
@@ -73,8 +77,9 @@ pub(in crate::io) fn load_below(kernel: &mut Kernel, top: &Rc<Inode>, files: &[S
 pub(super) fn set_attributes(kernel: &Kernel, inode: &Inode, attributes: &FileAttributes) {
     let [accessed, modified, changed, created] = attributes.times;
     inode.times.set(Times { accessed, modified, changed, created });
-    let usual = if inode.volume.is_shared.get() { kernel.users.first.owner() } else { inode.owner.get() };
-    inode.owner.set(attributes.owner.unwrap_or(usual));
+    let default_owner =
+        if inode.volume.is_shared.get() { kernel.users.first.owner() } else { inode.owner.get() };
+    inode.owner.set(attributes.owner.unwrap_or(default_owner));
 }
 
 #[deny(clippy::wildcard_enum_match_arm)]
@@ -127,8 +132,12 @@ pub(in crate::io) fn begin_install(top: &Inode) {
 
 /// Reports all installed files to the simulator at once, numbering them from `first_number`.
 pub(in crate::io) fn finish_install(kernel: &mut Kernel, top: &Rc<Inode>, first_number: u64) -> Result<()> {
+    // A writable root has collected its calls, so they only need to be sent.
     if let Some(held) = top.volume.held_calls.take() {
-        held.iter().chain([&Call::Install]).for_each(|call| kernel.output.call(call));
+        for call in &held {
+            kernel.output.call(call);
+        }
+        kernel.output.call(&Call::Install);
         return Ok(());
     }
     top.stored.set(Some(ROOT));

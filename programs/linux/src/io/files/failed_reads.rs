@@ -26,17 +26,19 @@ pub(in crate::io) fn readable_length(
     offset: u64,
     wanted: usize,
 ) -> Result<usize> {
+    let Some(fault) = kernel.io.failing_read else { return Ok(wanted) };
     // Only the server is affected, because the commands that check a node aren't under test.
-    let fault = kernel.io.failing_read.filter(|_| kernel.process().job == kernel.server_job);
-    let (Some(fault), Some(file), Ok(content)) =
-        (fault, description.inode.on_disk(), description.inode.content())
-    else {
+    if kernel.process().job != kernel.server_job {
         return Ok(wanted);
-    };
+    }
+    let Some(file) = description.inode.on_disk() else { return Ok(wanted) };
+    let Ok(content) = description.inode.content() else { return Ok(wanted) };
     let bytes = offset..offset + wanted as u64;
     let stored = content.borrow().filled_parts(&bytes);
+    if stored.is_empty() {
+        return Ok(wanted);
+    }
     let start = match fault {
-        _ if stored.is_empty() => return Ok(wanted),
         FailingRead::Nth(nth @ 2..) => {
             kernel.io.failing_read = Some(FailingRead::Nth(nth - 1));
             return Ok(wanted);

@@ -17,6 +17,9 @@ use std::rc::{Rc, Weak};
 /// The time of all files that are not written during a run: the start of the year 2020, in nanoseconds.
 const FIXED_TIME: i64 = 1_577_836_800_000_000_000;
 
+/// An [id](Inode::id) has the volume's device number above this many bits of inode number.
+const NUMBER_BITS: u32 = 48;
+
 pub(in crate::io) type Name = Vec<u8>;
 
 pub(in crate::io) struct Inode {
@@ -37,18 +40,30 @@ pub(in crate::io) struct Inode {
     /// How many names it has.
     pub(in crate::io) names: Cell<u64>,
     pub(in crate::io) times: Cell<Times>,
-    /// The directory and name that the file received most recently. The root has neither, and an anonymous pipe or
-    /// socket has only a name.
-    pub(in crate::io) place: RefCell<(Option<Rc<Inode>>, Name)>,
+    pub(in crate::io) place: RefCell<Location>,
     pub(in crate::io) body: Body,
+}
+
+/// The directory and name that a file received most recently. The root has neither, and an anonymous pipe or socket has
+/// only a name.
+#[derive(Clone, Default)]
+pub(in crate::io) struct Location {
+    pub(in crate::io) directory: Option<Rc<Inode>>,
+    pub(in crate::io) name: Name,
 }
 
 pub(in crate::io) struct Origin {
     /// The name of the layer, and the path in it.
     pub(in crate::io) path: String,
-    /// The `st_ino` and link count of a hard link in an image. As on overlayfs, changing the file separates this name
-    /// from the others.
-    pub(in crate::io) linked: Cell<Option<(u64, u64)>>,
+    /// `Some` for a hard link in an image. As on overlayfs, changing the file separates this name from the others.
+    pub(in crate::io) linked: Cell<Option<HardLink>>,
+}
+
+/// What `stat` shows for all names of one file in an image.
+#[derive(Clone, Copy)]
+pub(in crate::io) struct HardLink {
+    pub(in crate::io) shown_number: u64,
+    pub(in crate::io) links: u64,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -132,6 +147,11 @@ pub(in crate::io) trait Source {
     fn names(&self, kernel: &mut Kernel) -> Vec<Name>;
 }
 
+/// Turns a hash into an inode number that fits into [`NUMBER_BITS`], and is neither 0 nor the top directory's 1.
+pub(super) fn number_from_hash(hash: u64) -> u64 {
+    (hash >> (u64::BITS - NUMBER_BITS + 1)) + 2
+}
+
 impl Times {
     pub(in crate::io) fn all(time: i64) -> Self {
         Self { accessed: time, modified: time, changed: time, created: time }
@@ -175,9 +195,10 @@ impl Inode {
 
     /// The number under which the simulator knows a file of the disk.
     pub(in crate::io) fn on_disk(&self) -> Option<u64> {
-        self.stored
-            .get()
-            .filter(|_| self.volume.kind == VolumeKind::Disk && self.volume.held_calls.borrow().is_none())
+        let file = self.stored.get()?;
+        // While the calls of `install` are held back, the simulator knows none of the files.
+        let is_known = self.volume.kind == VolumeKind::Disk && self.volume.held_calls.borrow().is_none();
+        is_known.then_some(file)
     }
 
     /// Creates an inode whose number is a hash of its place, so that it doesn't depend on which other files were looked
@@ -189,14 +210,14 @@ impl Inode {
         mode: u32,
         body: Body,
     ) -> Self {
-        let number = (xxhash_rust::xxh3::xxh3_64_with_seed(name, directory.number) >> 17) + 2;
-        let place = RefCell::new((Some(Rc::clone(directory)), name.to_vec()));
+        let number = number_from_hash(xxhash_rust::xxh3::xxh3_64_with_seed(name, directory.number));
+        let place = RefCell::new(Location { directory: Some(Rc::clone(directory)), name: name.to_vec() });
         Self { place, owner: Cell::new([0; 2]), ..Self::new(volume, number, mode, body) }
     }
 
     /// An id that is unique among all files of the host.
     pub(in crate::io) fn id(&self) -> u64 {
-        self.volume.device << 48 | self.number
+        self.volume.device << NUMBER_BITS | self.number
     }
 
     /// The file type, such as `S_IFREG`.
@@ -239,11 +260,11 @@ impl Inode {
 
     /// The root is its own parent.
     pub(in crate::io) fn parent(self: &Rc<Self>) -> Rc<Self> {
-        Rc::clone(self.place.borrow().0.as_ref().unwrap_or(self))
+        Rc::clone(self.place.borrow().directory.as_ref().unwrap_or(self))
     }
 
     pub(in crate::io) fn path(&self) -> Vec<u8> {
-        let (directory, name) = &*self.place.borrow();
+        let Location { directory, name } = &*self.place.borrow();
         match directory {
             None if name.is_empty() => b"/".to_vec(),
             None => name.clone(),
@@ -256,10 +277,10 @@ impl Inode {
 
     /// An id for the mount that contains the file, and the access that the mount allows.
     pub(in crate::io) fn mount(&self) -> (u64, MountAccess) {
-        match (self.mounted.get(), &self.place.borrow().0) {
+        match (self.mounted.get(), &self.place.borrow().directory) {
             (Some(access), _) => (self.id(), access),
             (None, Some(directory)) if Rc::ptr_eq(&directory.volume, &self.volume) => directory.mount(),
-            _ => (self.volume.device << 48, MountAccess::Writable),
+            _ => (self.volume.device << NUMBER_BITS, MountAccess::Writable),
         }
     }
 
@@ -275,7 +296,7 @@ impl Inode {
     pub(in crate::io) fn attach(self: &Rc<Self>, name: &[u8], child: &Rc<Self>) {
         if let Body::Directory(directory) = &self.body {
             child.names.update(|names| names + 1);
-            child.place.replace((Some(Rc::clone(self)), name.to_vec()));
+            child.place.replace(Location { directory: Some(Rc::clone(self)), name: name.to_vec() });
             if let Some(replaced) = directory.entries.borrow_mut().insert(name.to_vec(), Rc::clone(child)) {
                 replaced.names.update(|names| names - 1);
             }
@@ -284,11 +305,11 @@ impl Inode {
 
     /// Frees all files below this one. A directory and its entries refer to each other, so they would never be dropped.
     pub(in crate::io) fn dismantle(self: Rc<Self>) {
-        let mut left = vec![self];
-        while let Some(inode) = left.pop() {
+        let mut pending = vec![self];
+        while let Some(inode) = pending.pop() {
             inode.place.take();
             if let Ok(directory) = inode.directory() {
-                left.extend(directory.entries.take().into_values());
+                pending.extend(directory.entries.take().into_values());
             }
         }
     }

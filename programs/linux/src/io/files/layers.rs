@@ -6,7 +6,7 @@
 
 use super::changes::check_data_limit;
 use super::content::Content;
-use super::inode::{Body, Inode, Input, Name, Origin, Source, Times};
+use super::inode::{Body, HardLink, Inode, Input, Location, Name, Origin, Source, Times, number_from_hash};
 use super::reports::{PART_SIZE, report_attributes, report_content, report_name};
 use super::volume::VolumeKind;
 use crate::io::end_if_unsupported;
@@ -65,9 +65,12 @@ impl LayerFile {
     }
 
     fn child(&self, kernel: &mut Kernel, name: &[u8]) -> Result<Option<Self>> {
+        if self.mode() & libc::S_IFMT != libc::S_IFDIR {
+            return Ok(None);
+        }
         Ok(match self {
-            _ if self.mode() & libc::S_IFMT != libc::S_IFDIR => None,
             Self::OfImage(file) => listing(kernel, file)?.get(&text_of(name)).cloned().map(Self::OfImage),
+            // Hide the real machine's own `/data`.
             Self::Real(path, _) if path == "/" && name == b"data" => None,
             Self::Real(path, _) => {
                 let path = path.join(OsStr::from_bytes(name));
@@ -75,6 +78,13 @@ impl LayerFile {
                 (entry != Entry::Missing).then_some(Self::Real(path, entry))
             }
         })
+    }
+
+    /// `Some` for a regular file that has several names in its image.
+    fn hard_link(&self) -> Option<HardLink> {
+        let Self::OfImage(file) = self else { return None };
+        let is_linked = 1 < file.links && file.mode & libc::S_IFMT == libc::S_IFREG;
+        is_linked.then(|| HardLink { shown_number: number_of(&file.content), links: file.links })
     }
 
     fn into_body(self, kernel: &mut Kernel) -> Body {
@@ -99,24 +109,26 @@ impl LayerFile {
         name: &[u8],
         path: String,
     ) -> Rc<Inode> {
-        let number_of = |text: &str| (xxhash_rust::xxh3::xxh3_64(text.as_bytes()) >> 17) + 2;
         let mut mode = self.mode();
-        let (owner, time, linked) = match &self {
-            Self::OfImage(file) => {
-                let is_linked = 1 < file.links && mode & libc::S_IFMT == libc::S_IFREG;
-                (file.owner, Some(file.time), is_linked.then(|| (number_of(&file.content), file.links)))
-            }
-            // A run must not depend on the real owners, or on the permissions of real folders.
+        let owner = match &self {
+            Self::OfImage(file) => file.owner,
+            // Make up all owners, and the permissions of folders, because a run must not depend on the real ones.
             Self::Real(_, entry) => {
                 let in_root = path.strip_prefix(ROOT_LAYER);
                 if matches!(in_root, Some("/tmp" | "/var/tmp" | "/run")) && *entry == Entry::Folder {
                     mode |= 0o1777;
                 }
-                let belongs_to_user = matches!(in_root, None | Some("/data")) || mode & 0o004 == 0;
-                let time = if let Entry::File { time, .. } = entry { *time } else { None };
-                (if belongs_to_user { kernel.users.first.owner() } else { [0; 2] }, time, None)
+                let is_private = mode & libc::S_IROTH == 0;
+                let belongs_to_user = matches!(in_root, None | Some("/data")) || is_private;
+                if belongs_to_user { kernel.users.first.owner() } else { [0; 2] }
             }
         };
+        let time = match &self {
+            Self::OfImage(file) => Some(file.time),
+            Self::Real(_, Entry::File { time, .. }) => *time,
+            Self::Real(..) => None,
+        };
+        let linked = self.hard_link();
         let mut inode = Inode::new(&directory.volume, number_of(&path), mode, self.into_body(kernel));
         inode.origin = Some(Origin { path, linked: Cell::new(linked) });
         inode.owner.set(owner);
@@ -129,14 +141,26 @@ impl LayerFile {
     }
 }
 
+/// An inode number that depends only on `text`.
+fn number_of(text: &str) -> u64 {
+    number_from_hash(xxhash_rust::xxh3::xxh3_64(text.as_bytes()))
+}
+
 impl Source for LayerFile {
     fn find(&self, kernel: &mut Kernel, directory: &Rc<Inode>, name: &[u8]) -> Option<Rc<Inode>> {
         let path = format!("{}/{}", directory.origin.as_ref()?.path, text_of(name));
-        if !kernel.io.layers.taken.insert(path.clone()) {
+        // The layer gives out each file only once, so a removed or renamed one doesn't come back.
+        let is_first_lookup = kernel.io.layers.taken.insert(path.clone());
+        if !is_first_lookup {
             return None;
         }
-        let child = self.child(kernel, name).map_err(|stop| end_if_unsupported(kernel, Err(stop)));
-        Some(child.ok()??.attach(kernel, directory, name, path))
+        match self.child(kernel, name) {
+            Ok(child) => Some(child?.attach(kernel, directory, name, path)),
+            Err(stop) => {
+                end_if_unsupported(kernel, Err(stop));
+                None
+            }
+        }
     }
 
     fn names(&self, kernel: &mut Kernel) -> Vec<Name> {
@@ -169,13 +193,14 @@ pub(super) fn reconnect(kernel: &mut Kernel, inode: &mut Inode, stored: &StoredF
     let Some(path) = inode.on_disk().and_then(|file| kernel.io.layers.stored.remove(&file)) else {
         return Ok(());
     };
-    if stored.kind == FileKind::Directory || stored.attributes.is_some_and(|it| it.has_bytes_of_origin) {
+    let has_bytes_in_layer = stored.attributes.is_some_and(|attributes| attributes.has_bytes_of_origin);
+    if stored.kind == FileKind::Directory || has_bytes_in_layer {
         let mut names = path.split('/');
         let mut found = names.next().and_then(|top| kernel.io.layers.tops.get(top)).cloned();
         while let (Some(directory), Some(name)) = (&found, names.next()) {
             found = directory.child(kernel, &bytes_of(name))?;
         }
-        // After an upgrade, the image may no longer contain the file.
+        // Keep the stored body if the layer no longer has such a file, as after an upgrade of the image.
         if let Some(file) = found.filter(|file| file.mode() & libc::S_IFMT == inode.kind()) {
             inode.body = file.into_body(kernel);
         }
@@ -192,12 +217,13 @@ pub(in crate::io) fn store(kernel: &mut Kernel, inode: &Inode) -> Result<()> {
     if inode.stored.get().is_some() || volume.kind != VolumeKind::Disk {
         return Ok(());
     }
-    let (directory, name) = inode.place.borrow().clone();
+    let Location { directory, name } = inode.place.borrow().clone();
     let directory = directory.expect("the top of a layer is stored at the start");
     store(kernel, &directory)?;
     let file = volume.take_number();
-    if let Some(own) = directory.directory()?.entries.borrow().get(&name) {
-        kernel.io.shared_volumes.add(file, own);
+    // The directory's entry provides the `Rc` of `inode`.
+    if let Some(entry) = directory.directory()?.entries.borrow().get(&name) {
+        kernel.io.shared_volumes.add(file, entry);
     }
     let directory = directory.stored.get().expect("it has just been stored");
     volume.as_preexisting(|| report_name(kernel, directory, &name, inode, || file))?;

@@ -1,7 +1,7 @@
 //! Tracks the names in [layers](super::layers) that the dynamic linker has looked up. They rarely change, so a
 //! [snapshot](crate::process::linked) of a linked program stays valid until one does.
 
-use super::inode::{Inode, Name};
+use super::inode::{Inode, Location, Name};
 use super::paths::{self, Lookup, Place};
 use crate::kernel::Kernel;
 use crate::outcome::Result;
@@ -71,7 +71,7 @@ impl LinkerNames {
     }
 
     pub(super) fn note_change_of(&mut self, inode: &Inode) {
-        if let (Some(directory), name) = &*inode.place.borrow() {
+        if let Location { directory: Some(directory), name } = &*inode.place.borrow() {
             self.note_change(directory, name);
         }
     }

@@ -10,8 +10,24 @@ use std::rc::Rc;
 
 pub(in crate::io) use seaworthy_wire::host::shared_volumes::LockOwner as Owner;
 
-/// A lock's owner, preceded by the number of its host if that isn't this host.
-pub(in crate::io) type Holder = (Option<u64>, Owner);
+/// A lock's owner, and the host on which it runs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(in crate::io) struct Holder {
+    /// The number of the host, or `None` for this one.
+    pub(in crate::io) other_host: Option<u64>,
+    pub(in crate::io) owner: Owner,
+}
+
+impl Holder {
+    /// An owner on this host.
+    pub(in crate::io) fn local(owner: Owner) -> Self {
+        Self { other_host: None, owner }
+    }
+
+    fn uses_flock(self) -> bool {
+        matches!(self.owner, Owner::Flock(_))
+    }
+}
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::io) enum LockKind {
@@ -41,21 +57,23 @@ pub(in crate::io) struct Locks {
 
 impl Locks {
     pub(in crate::io) fn has_owner(&self, file: u64, owner: Owner) -> bool {
-        self.held.get(&file).is_some_and(|owners| owners.contains_key(&(None, owner)))
+        self.held.get(&file).is_some_and(|owners| owners.contains_key(&Holder::local(owner)))
     }
 
     /// Finds another holder's lock that conflicts with `wanted`.
     pub(in crate::io) fn conflict(&self, file: u64, wanted: &Lock) -> Option<Lock> {
-        let is_flock = |(_, owner): &Holder| matches!(owner, Owner::Flock(_));
-        let holders = self.held.get(&file)?.iter();
-        let mut rivals = holders
-            .filter(|(holder, _)| **holder != wanted.holder && is_flock(holder) == is_flock(&wanted.holder));
-        rivals.find_map(|(holder, locks)| {
-            let mut overlapping = locks.overlapping(&wanted.bytes);
-            let (bytes, kind) =
-                overlapping.find(|(_, kind)| [**kind, wanted.kind].contains(&LockKind::Exclusive))?;
-            Some(Lock { holder: *holder, kind: *kind, bytes: bytes.clone() })
-        })
+        for (&holder, locks) in self.held.get(&file)? {
+            // The locks of `flock` and those of `fcntl` don't affect each other.
+            if holder == wanted.holder || holder.uses_flock() != wanted.holder.uses_flock() {
+                continue;
+            }
+            for (bytes, &kind) in locks.overlapping(&wanted.bytes) {
+                if kind == LockKind::Exclusive || wanted.kind == LockKind::Exclusive {
+                    return Some(Lock { holder, kind, bytes: bytes.clone() });
+                }
+            }
+        }
+        None
     }
 
     /// Whether `holder` is waiting for process `pid`, directly or through other holders.
@@ -66,7 +84,7 @@ impl Locks {
                 break;
             };
             holder = next.holder;
-            if holder == (None, Owner::Process(pid)) {
+            if holder == Holder::local(Owner::Process(pid)) {
                 return true;
             }
         }
@@ -81,7 +99,7 @@ impl Locks {
     /// Unlocks `bytes`, and returns whether the owner had any lock on the file.
     pub(in crate::io) fn release(&mut self, file: u64, owner: Owner, bytes: Range<u64>) -> bool {
         let Some(owners) = self.held.get_mut(&file) else { return false };
-        let Some(locks) = owners.get_mut(&(None, owner)) else { return false };
+        let Some(locks) = owners.get_mut(&Holder::local(owner)) else { return false };
         locks.remove(bytes);
         owners.retain(|_, locks| !locks.is_empty());
         if owners.is_empty() {
@@ -92,23 +110,26 @@ impl Locks {
 
     /// The locks in `files` that this host's programs hold or wait for. `node` is this host's number.
     pub(super) fn own_in(&self, files: Range<u64>, node: u64) -> Vec<FileLock> {
-        let describe = |file, owner, bytes: &Range<u64>, kind, is_awaited| FileLock {
+        let describe = |file, owner, bytes: &Range<u64>, kind| FileLock {
             node,
             owner,
             file,
             bytes: bytes.clone(),
             is_exclusive: kind == LockKind::Exclusive,
-            is_awaited,
+            is_awaited: false,
         };
         let mut own = Vec::new();
         for (file, holders) in self.held.range(files.clone()) {
-            for ((_, owner), locks) in holders.iter().filter(|((host, _), _)| host.is_none()) {
-                own.extend(locks.iter().map(|(bytes, kind)| describe(*file, *owner, bytes, *kind, false)));
+            for (holder, locks) in holders.iter().filter(|(holder, _)| holder.other_host.is_none()) {
+                own.extend(locks.iter().map(|(bytes, kind)| describe(*file, holder.owner, bytes, *kind)));
             }
         }
-        for ((host, owner), (file, lock)) in &self.awaited {
-            if host.is_none() && files.contains(file) {
-                own.push(describe(*file, *owner, &lock.bytes, lock.kind, true));
+        for (holder, (file, lock)) in &self.awaited {
+            if holder.other_host.is_none() && files.contains(file) {
+                own.push(FileLock {
+                    is_awaited: true,
+                    ..describe(*file, holder.owner, &lock.bytes, lock.kind)
+                });
             }
         }
         own
@@ -116,7 +137,8 @@ impl Locks {
 
     pub(super) fn add_of_other_node(&mut self, other: &FileLock) {
         let kind = if other.is_exclusive { LockKind::Exclusive } else { LockKind::Shared };
-        let lock = Lock { holder: (Some(other.node), other.owner), kind, bytes: other.bytes.clone() };
+        let holder = Holder { other_host: Some(other.node), owner: other.owner };
+        let lock = Lock { holder, kind, bytes: other.bytes.clone() };
         if other.is_awaited {
             self.awaited.insert(lock.holder, (other.file, lock));
         } else {
@@ -125,9 +147,11 @@ impl Locks {
     }
 
     pub(super) fn remove_of_other_node(&mut self, files: Range<u64>, node: u64) {
-        self.awaited.retain(|(host, _), (file, _)| *host != Some(node) || !files.contains(file));
+        let is_removed =
+            |holder: &Holder, file: &u64| holder.other_host == Some(node) && files.contains(file);
+        self.awaited.retain(|holder, (file, _)| !is_removed(holder, file));
         self.held.retain(|file, holders| {
-            holders.retain(|(host, _), _| *host != Some(node) || !files.contains(file));
+            holders.retain(|holder, _| !is_removed(holder, file));
             !holders.is_empty()
         });
     }

@@ -15,12 +15,19 @@ use std::rc::{Rc, Weak};
 
 /// The mapped files that the simulator stores, by inode id. A mapping keeps a removed file alive.
 #[derive(Default)]
-pub(in crate::io) struct Mappings(BTreeMap<u64, (Rc<Inode>, Vec<Weak<MappedFile>>)>);
+pub(in crate::io) struct Mappings {
+    by_id: BTreeMap<u64, MappedInode>,
+}
+
+struct MappedInode {
+    inode: Rc<Inode>,
+    users: Vec<Weak<MappedFile>>,
+}
 
 impl Mappings {
     /// The simulator's number for a mapped file on the disk, and the id of the description that mapped it.
     pub(in crate::io) fn origin(&self, file: &Rc<MappedFile>) -> Option<(u64, Option<u64>)> {
-        Some((self.0.get(&file.inode)?.0.on_disk()?, file.description))
+        Some((self.by_id.get(&file.inode)?.inode.on_disk()?, file.description))
     }
 }
 
@@ -48,23 +55,23 @@ pub(in crate::io) fn map(
     });
     kernel.io.files_in_memory.on_mapping(&file, inode);
     if watches_writes {
-        let (_, users) =
-            kernel.io.mappings.0.entry(inode.id()).or_insert_with(|| (Rc::clone(inode), Vec::new()));
-        users.push(Rc::downgrade(&file));
+        let entry = kernel.io.mappings.by_id.entry(inode.id());
+        let mapped = entry.or_insert_with(|| MappedInode { inode: Rc::clone(inode), users: Vec::new() });
+        mapped.users.push(Rc::downgrade(&file));
     }
     Ok(file)
 }
 
 /// Reports the pages that have been written through mappings, as one change.
 pub(in crate::io) fn report_mapped_writes(kernel: &mut Kernel) -> Result<()> {
-    if kernel.io.mappings.0.is_empty() {
+    if kernel.io.mappings.by_id.is_empty() {
         return Ok(());
     }
     let mut written: BTreeMap<u64, RangeSet<u64>> = BTreeMap::new();
     for (file, offset) in kernel.memory.take_written_pages() {
         written.entry(file.inode).or_default().insert(offset..offset + BLOCK);
     }
-    let with_inode = |(id, pages)| Some((Rc::clone(&kernel.io.mappings.0.get(&id)?.0), pages));
+    let with_inode = |(id, pages)| Some((Rc::clone(&kernel.io.mappings.by_id.get(&id)?.inode), pages));
     let mut files = Vec::from_iter(written.into_iter().filter_map(with_inode));
     // Report shared volumes first. A power loss can tear a write to the node's own disk, and a shared volume that
     // outlives the node must have all its pages by then.
@@ -75,7 +82,7 @@ pub(in crate::io) fn report_mapped_writes(kernel: &mut Kernel) -> Result<()> {
         kernel.report(MachineChange::EndOfStores);
         result?;
     }
-    kernel.io.mappings.0.retain(|_, (_, users)| {
+    kernel.io.mappings.by_id.retain(|_, MappedInode { users, .. }| {
         users.retain(|user| user.strong_count() > 0);
         !users.is_empty()
     });

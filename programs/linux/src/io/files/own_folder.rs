@@ -29,7 +29,8 @@ pub(in crate::io) fn show(kernel: &Kernel, root: &Rc<Inode>, inputs: &Rc<Volume>
 
 fn level(kernel: &Kernel, above: &Rc<Inode>, inputs: &Rc<Volume>, name: &[u8], height: usize) -> Rc<Inode> {
     let path = if height == 0 { ".".into() } else { PathBuf::from_iter(vec![".."; height]) };
-    let real = kernel.io.real_files.absolute(&path).parent().map(|_| RealFolder::new(path, inputs));
+    let is_below_real_root = kernel.io.real_files.absolute(&path).parent().is_some();
+    let real = is_below_real_root.then(|| RealFolder::new(path, inputs));
     let body = Body::directory_of(Level { height, real, below: OnceCell::new() });
     Rc::new(Inode::below(above, inputs, name, libc::S_IFDIR | 0o755, body))
 }
@@ -42,6 +43,7 @@ impl Source for Level {
             return Some(Rc::clone(below));
         }
         let Some(real) = &self.real else {
+            // Link to the entry of the host's root, if there is one.
             super::paths::child(kernel, &kernel.io.root(), name)?;
             let link = Body::Link([b"/", name].concat());
             let inode = Inode::below(directory, &directory.volume, name, libc::S_IFLNK | 0o777, link);

@@ -15,6 +15,9 @@ use std::rc::Rc;
 pub(in crate::io) const NAME_MAX: usize = 255;
 const LINKS_MAX: u32 = 40;
 
+/// The argument with which [`find`] follows a symbolic link at the end of the path.
+pub(in crate::io) const FOLLOWS_LINK: bool = true;
+
 /// The result of a lookup: the path's last name and its directory. The file itself need not exist.
 pub(in crate::io) struct Place {
     pub(in crate::io) directory: Rc<Inode>,
@@ -34,6 +37,7 @@ pub(in crate::io) struct Lookup {
 impl Lookup {
     pub(in crate::io) const EXISTING_NAME: Self = Self { follows_link: false, creates: false };
     pub(in crate::io) const NEW_NAME: Self = Self { follows_link: false, creates: true };
+    pub(in crate::io) const THROUGH_LINK: Self = Self { follows_link: true, creates: false };
 }
 
 impl Place {
@@ -66,7 +70,8 @@ pub(in crate::io) fn resolve(
     lookup: Lookup,
 ) -> Result<Place> {
     kernel.io.has_used_changeable_path |= !path.starts_with(b"/");
-    let place = walk(kernel, start, path, lookup, &mut 0);
+    let mut links_followed = 0;
+    let place = walk(kernel, start, path, lookup, &mut links_followed);
     if kernel.machine.has_writable_root && kernel.is_linking() {
         kernel.note_linker_paths(LinkerPath::new(path, lookup, &place));
     }
@@ -89,8 +94,7 @@ fn walk(
     let mut names = path.split(|byte| *byte == b'/').filter(|name| !name.is_empty());
     let last = names.next_back().unwrap_or(b".");
     for name in names {
-        directory = step(kernel, directory, name, Lookup { follows_link: true, creates: false }, links)?
-            .existing()?;
+        directory = step(kernel, directory, name, Lookup::THROUGH_LINK, links)?.existing()?;
     }
     let mut place = step(kernel, directory, last, lookup, links)?;
     place.ends_in_slash |= path.ends_with(b"/");
@@ -107,8 +111,9 @@ fn step(
 ) -> Result<Place> {
     let entries = &directory.directory()?.entries;
     let is_in_layer = directory.origin.is_some();
-    kernel.io.has_used_changeable_path |= directory.volume.is_writable() && !is_in_layer
-        || directory.volume.kind == VolumeKind::Proc && matches!(name, b"fd" | b"cwd");
+    let is_made_by_host = directory.volume.is_writable() && !is_in_layer;
+    let depends_on_process = directory.volume.kind == VolumeKind::Proc && matches!(name, b"fd" | b"cwd");
+    kernel.io.has_used_changeable_path |= is_made_by_host || depends_on_process;
     kernel.io.has_used_disk |= directory.volume.kind == VolumeKind::Disk && (!is_in_layer || lookup.creates);
     kernel.io.shared_volumes.is_used_by_call |= directory.volume.is_shared.get();
     directory.check_access(kernel.credentials(), libc::X_OK)?;
@@ -116,10 +121,8 @@ fn step(
     let mut inode = match name {
         b"." => Some(Rc::clone(&directory)),
         b".." => Some(directory.parent()),
-        // A new file in /tmp does not collide with what the real machine happens to have there.
-        _ if lookup.creates && directory.volume.is_writable() && !is_in_layer => {
-            entries.borrow().get(name).cloned()
-        }
+        // Don't ask the directory's source, so that a new file in /tmp doesn't collide with one of the real machine.
+        _ if lookup.creates && is_made_by_host => entries.borrow().get(name).cloned(),
         _ => {
             let found = child(kernel, &directory, name);
             on_real_path(kernel, &directory, name, found.as_ref()).or(found)
@@ -131,15 +134,15 @@ fn step(
     }
     if lookup.follows_link {
         inode = sdk_files::cover(kernel, &directory, name, inode)?;
-    }
-    match inode.as_ref().filter(|_| lookup.follows_link).map(|inode| &inode.body) {
-        Some(Body::Link(target)) => {
-            *links += 1;
-            require(*links <= LINKS_MAX, Errno::LOOP)?;
-            return walk(kernel, directory, target, lookup, links);
+        match inode.as_ref().map(|inode| &inode.body) {
+            Some(Body::Link(target)) => {
+                *links += 1;
+                require(*links <= LINKS_MAX, Errno::LOOP)?;
+                return walk(kernel, directory, target, lookup, links);
+            }
+            Some(Body::Shortcut(target)) => inode = Some(Rc::clone(target)),
+            _ => {}
         }
-        Some(Body::Shortcut(target)) => inode = Some(Rc::clone(target)),
-        _ => {}
     }
     Ok(Place { directory, name: name.to_vec(), inode, ends_in_slash: false })
 }
@@ -156,12 +159,15 @@ pub(in crate::io) fn list(kernel: &mut Kernel, directory: &Rc<Inode>) -> Result<
     let mut names: BTreeSet<Name> = body.entries.borrow().keys().cloned().collect();
     names.extend(body.source.iter().flat_map(|source| source.names(kernel)));
     let mut entries = vec![(b".".to_vec(), Rc::clone(directory)), (b"..".to_vec(), directory.parent())];
-    entries.extend(
-        names.into_iter().filter_map(|name| child(kernel, directory, &name).map(|inode| (name, inode))),
-    );
+    let dots = entries.len();
+    for name in names {
+        if let Some(inode) = child(kernel, directory, &name) {
+            entries.push((name, inode));
+        }
+    }
     // Shuffle a writable directory, because a program can't rely on the order of entries on ext4 either.
     if directory.volume.is_writable() {
-        entries[2..].sort_by_cached_key(|(name, _)| {
+        entries[dots..].sort_by_cached_key(|(name, _)| {
             xxhash_rust::xxh3::xxh3_64_with_seed(name, kernel.boot.listing_seed)
         });
     }

@@ -13,6 +13,9 @@ use crate::users::{Credentials, Owner};
 use libc::{S_ISGID, S_ISUID, S_IXGRP};
 use seaworthy_wire::host::Call;
 
+/// The id with which `chown` leaves the user or the group as it is.
+const UNCHANGED: u32 = u32::MAX;
+
 impl Inode {
     /// Fails unless the caller has the `access`, which is a combination of `R_OK`, `W_OK` and `X_OK`.
     pub(in crate::io) fn check_access(&self, caller: &Credentials, access: i32) -> Result<()> {
@@ -28,7 +31,8 @@ impl Inode {
         }
         let permitted = if caller.may(DAC_OVERRIDE) {
             // Even root can execute a file only if someone can.
-            0o6 | u32::from(self.is_directory() || mode & 0o111 != 0)
+            let may_execute = self.is_directory() || mode & 0o111 != 0;
+            (libc::R_OK | libc::W_OK | if may_execute { libc::X_OK } else { 0 }) as u32
         } else if caller.user.filesystem == user {
             mode >> 6
         } else if caller.is_in_group(group) {
@@ -41,7 +45,9 @@ impl Inode {
 
     /// Fails if the file is on a read-only volume or mount.
     pub(in crate::io) fn check_mount(&self) -> Result<()> {
-        require(self.volume.is_writable() && self.mount().1 == MountAccess::Writable, Errno::ROFS)
+        require(self.volume.is_writable(), Errno::ROFS)?;
+        let (_, access) = self.mount();
+        require(access == MountAccess::Writable, Errno::ROFS)
     }
 
     /// Enforces the sticky bit when an entry of this directory is removed or renamed.
@@ -79,14 +85,22 @@ pub(in crate::io) fn set_permissions(kernel: &mut Kernel, inode: &Inode, permiss
 pub(in crate::io) fn set_owner(kernel: &mut Kernel, inode: &Inode, wanted: Owner) -> Result<()> {
     inode.check_mount()?;
     let caller = kernel.credentials();
-    let old = inode.owner.get();
-    let new = [0, 1].map(|index| if wanted[index] == u32::MAX { old[index] } else { wanted[index] });
-    let stays_own =
-        [old[0], new[0]] == [caller.user.filesystem; 2] && (new[1] == old[1] || caller.is_in_group(new[1]));
-    require(wanted == [u32::MAX; 2] || stays_own || caller.may(CHOWN), Errno::PERM)?;
+    let [old_user, old_group] = inode.owner.get();
+    let [wanted_user, wanted_group] = wanted;
+    let user = if wanted_user == UNCHANGED { old_user } else { wanted_user };
+    let group = if wanted_group == UNCHANGED { old_group } else { wanted_group };
+    // Without `CAP_CHOWN`, only the owner may change anything, and only to one of its own groups.
+    let keeps_own_file = old_user == caller.user.filesystem && user == old_user;
+    let is_allowed_group = group == old_group || caller.is_in_group(group);
+    require(
+        wanted == [UNCHANGED; 2] || (keeps_own_file && is_allowed_group) || caller.may(CHOWN),
+        Errno::PERM,
+    )?;
+    // A file that isn't a directory loses the bits with which it grants ids.
     let mode = inode.mode.get();
-    let dropped = mode & if mode & S_IXGRP == 0 { S_ISUID } else { S_ISUID | S_ISGID };
-    change(kernel, inode, (dropped != 0 && !inode.is_directory()).then_some(mode & !dropped), new)
+    let granting_bits = if mode & S_IXGRP == 0 { S_ISUID } else { S_ISUID | S_ISGID };
+    let loses_bits = mode & granting_bits != 0 && !inode.is_directory();
+    change(kernel, inode, loses_bits.then_some(mode & !granting_bits), [user, group])
 }
 
 fn change(kernel: &mut Kernel, inode: &Inode, permissions: Option<u32>, owner: Owner) -> Result<()> {

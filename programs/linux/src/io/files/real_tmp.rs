@@ -21,9 +21,10 @@ use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
 /// The extensions of programs that don't need execute permission.
-const PROGRAMS: &str = "awk bash beam cjs class dll egg exs jar java js lua mjs php pl pm py pyc pyz rb sh so tcl ts war wasm whl";
+const PROGRAM_EXTENSIONS: &str = "awk bash beam cjs class dll egg exs jar java js lua mjs php pl pm py pyc pyz rb sh so tcl ts war wasm whl";
 /// The extensions of configuration files.
-const SETTINGS: &str = "cfg cnf conf config crt env ini json key pem properties sql toml xml yaml yml";
+const SETTINGS_EXTENSIONS: &str =
+    "cfg cnf conf config crt env ini json key pem properties sql toml xml yaml yml";
 /// The search for a program stops after this many entries, and the folder is then visible.
 const SEARCHED_MAX: usize = 20_000;
 
@@ -46,17 +47,28 @@ impl Wanted {
         wanted
     }
 
+    /// Adds the entry of `/tmp` or `/var/tmp` that contains `path`, if there is one.
     pub(super) fn add(&mut self, path: &Path) {
-        self.0.extend(path.ancestors().find(|path| path.parent().is_some_and(is_tmp)).map(Path::to_owned));
+        if let Some(entry) = path.ancestors().find(|ancestor| ancestor.parent().is_some_and(is_tmp)) {
+            self.0.insert(entry.to_owned());
+        }
     }
 
     /// Adds each configuration file that is mentioned anywhere in the system file's values.
-    fn add_settings(&mut self, keys: &serde_json::Value) {
-        let values = keys.as_object().into_iter().flat_map(|table| table.values());
-        values.chain(keys.as_array().into_iter().flatten()).for_each(|value| self.add_settings(value));
+    fn add_settings(&mut self, value: &serde_json::Value) {
         let is_separator = |next: char| next.is_whitespace() || "\"'`=:;,@<>()|&".contains(next);
-        let words = keys.as_str().unwrap_or_default().split(is_separator).map(Path::new);
-        words.filter(|word| has_extension(word, SETTINGS)).for_each(|word| self.add(word));
+        match value {
+            serde_json::Value::Object(table) => table.values().for_each(|inner| self.add_settings(inner)),
+            serde_json::Value::Array(items) => items.iter().for_each(|item| self.add_settings(item)),
+            serde_json::Value::String(text) => {
+                for word in text.split(is_separator).map(Path::new) {
+                    if has_extension(word, SETTINGS_EXTENSIONS) {
+                        self.add(word);
+                    }
+                }
+            }
+            _ => {}
+        }
     }
 }
 
@@ -69,8 +81,8 @@ impl RealTmp {
         if let Some(is_packed) = kernel.io.real_files.is_packed(&path) {
             return is_packed;
         }
-        let is_own = !is_tmp(&self.folder.path) || self.folder.path == kernel.io.real_files.folder;
-        if is_own || kernel.io.wanted_in_tmp.0.contains(&path) {
+        let shows_everything = !is_tmp(&self.folder.path) || self.folder.path == kernel.io.real_files.folder;
+        if shows_everything || kernel.io.wanted_in_tmp.0.contains(&path) {
             return true;
         } else if self.hidden.borrow().contains(&path) || !path.exists() {
             return false;
@@ -92,7 +104,7 @@ impl RealTmp {
 impl Source for RealTmp {
     fn find(&self, kernel: &mut Kernel, directory: &Rc<Inode>, name: &[u8]) -> Option<Rc<Inode>> {
         let path = self.folder.path.join(OsStr::from_bytes(name));
-        self.shows(kernel, path).then(|| self.folder.find(kernel, directory, name))?
+        if self.shows(kernel, path) { self.folder.find(kernel, directory, name) } else { None }
     }
 
     fn names(&self, _: &mut Kernel) -> Vec<Name> {
@@ -108,7 +120,9 @@ fn has_program(top: &Path) -> bool {
         if real.is_dir() {
             waiting.extend(names_in(&path).iter().map(|name| path.join(name)));
         } else if real.is_file()
-            && (real.mode() & 0o111 != 0 || has_extension(&path, PROGRAMS) || begins_as_program(&path))
+            && (real.mode() & 0o111 != 0
+                || has_extension(&path, PROGRAM_EXTENSIONS)
+                || begins_as_program(&path))
         {
             return true;
         }
@@ -129,7 +143,8 @@ fn begins_as_program(path: &Path) -> bool {
 /// The entry of the real `/tmp` that contains a file. It may be a leftover that happens to contain a program, so a host
 /// allows its files to be removed from view.
 pub(super) fn entry_with(inode: &Rc<Inode>) -> Option<Rc<Inode>> {
-    let ancestors = std::iter::successors(Some(Rc::clone(inode)), |inode| inode.place.borrow().0.clone());
+    let ancestors =
+        std::iter::successors(Some(Rc::clone(inode)), |inode| inode.place.borrow().directory.clone());
     let mut inputs = ancestors.take_while(|inode| inode.volume.kind == VolumeKind::Inputs);
     inputs.find(|inode| inode.parent().volume.is_writable() && inode.parent().origin.is_none())
 }
@@ -141,9 +156,8 @@ pub(super) fn refuse_leftover(kernel: &Kernel, inode: &Rc<Inode>) -> Result<()> 
     let path = top.path();
     let files = &kernel.io.real_files;
     let real = kernel.machine.root.join(OsStr::from_bytes(&path[1..]));
-    if files.folder.starts_with(OsStr::from_bytes(&path))
-        || top.is_directory() && files.has_opened_below(&real)
-    {
+    let contains_system_file = files.folder.starts_with(OsStr::from_bytes(&path));
+    if contains_system_file || (top.is_directory() && files.has_opened_below(&real)) {
         return Ok(());
     }
     Err(unsupported(format!(

@@ -8,7 +8,9 @@ use super::content::Content;
 use super::disk::{load_file, set_attributes};
 use super::inode::{Body, Inode};
 use super::paths::child;
-use super::watches::{notify_directory, notify_here, notify_lost_name, notify_rename, notify_self};
+use super::watches::{
+    NO_COOKIE, notify_directory, notify_here, notify_lost_name, notify_rename, notify_self,
+};
 use crate::kernel::Kernel;
 use crate::outcome::Result;
 use crate::process::futex;
@@ -18,9 +20,20 @@ use seaworthy_wire::host::{Call, StoredFile};
 use std::cell::RefCell;
 use std::rc::Rc;
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Age {
+    /// A program has just made the change.
+    New,
+    /// It counts as having been there before the start, so inotify doesn't report it.
+    Preexisting,
+}
+
+/// Applies a call that the host `node` has reported.
 pub(in crate::io) fn apply(kernel: &mut Kernel, node: u64, call: Call) -> Result<()> {
     match call {
-        Call::Machine { change: MachineChange::Preexisting(call) } => change_files(kernel, *call, false)?,
+        Call::Machine { change: MachineChange::Preexisting(call) } => {
+            change_files(kernel, *call, Age::Preexisting)?
+        }
         Call::Machine { change: MachineChange::Attributes { file, attributes, .. } } => {
             match known(kernel, file) {
                 Some(inode) => {
@@ -29,23 +42,27 @@ pub(in crate::io) fn apply(kernel: &mut Kernel, node: u64, call: Call) -> Result
                         leave_origin(kernel, &inode);
                     }
                 }
+                // A new file's attributes arrive before its creation, so keep them for `create`.
                 None => kernel.io.shared_volumes.announced = Some((file, attributes)),
             }
         }
-        Call::Machine { change: MachineChange::Shared { file, news } } => take_news(kernel, node, file, news),
+        Call::Machine { change: MachineChange::Shared { file, news } } => {
+            apply_news(kernel, node, file, news)
+        }
         Call::Machine { change: MachineChange::Ahead(microseconds) } => {
             kernel.clock.advance_to(kernel.step_began + microseconds * 1_000)
         }
-        call => change_files(kernel, call, true)?,
+        call => change_files(kernel, call, Age::New)?,
     }
     Ok(())
 }
 
+/// The inode for the simulator's number `file`, if this host has one.
 fn known(kernel: &Kernel, file: u64) -> Option<Rc<Inode>> {
     kernel.io.shared_volumes.files.get(&file)?.upgrade()
 }
 
-fn take_news(kernel: &mut Kernel, node: u64, file: u64, news: VolumeUse) {
+fn apply_news(kernel: &mut Kernel, node: u64, file: u64, news: VolumeUse) {
     match news {
         VolumeUse::Locks(locks) => {
             let volume = volume_of(file).expect("it is a shared volume");
@@ -65,29 +82,32 @@ fn take_news(kernel: &mut Kernel, node: u64, file: u64, news: VolumeUse) {
     }
 }
 
-/// Applies one change. If it isn't `is_new`, it counts as preexisting, and inotify doesn't report it.
-fn change_files(kernel: &mut Kernel, call: Call, is_new: bool) -> Result<()> {
+fn change_files(kernel: &mut Kernel, call: Call, age: Age) -> Result<()> {
     match call {
         Call::Create { directory, name, file, kind, mode } => {
-            create(kernel, directory, name.as_bytes(), &StoredFile::empty(file, kind, mode), is_new)?
+            create(kernel, directory, name.as_bytes(), &StoredFile::empty(file, kind, mode), age)?
         }
         Call::Link { directory, name, file } => {
-            if let Some((directory, inode)) = place(kernel, directory, &name).zip(known(kernel, file)) {
+            if let Some(directory) = directory_to_change(kernel, directory, &name)
+                && let Some(inode) = known(kernel, file)
+            {
                 notify_self(kernel, &inode, libc::IN_ATTRIB);
                 directory.attach(name.as_bytes(), &inode);
-                notify_directory(kernel, &directory, name.as_bytes(), &inode, libc::IN_CREATE, 0);
+                notify_directory(kernel, &directory, name.as_bytes(), &inode, libc::IN_CREATE, NO_COOKIE);
             }
         }
         Call::Remove { directory, name } => {
             if let Some((directory, inode)) = take_name(kernel, directory, &name) {
                 notify_lost_name(kernel, &inode);
-                notify_directory(kernel, &directory, name.as_bytes(), &inode, libc::IN_DELETE, 0);
+                notify_directory(kernel, &directory, name.as_bytes(), &inode, libc::IN_DELETE, NO_COOKIE);
             }
         }
         Call::Rename { directory, name, to_directory, to_name } => {
-            let from = take_name(kernel, directory, &name);
+            let moved = take_name(kernel, directory, &name);
             let replaced = take_name(kernel, to_directory, &to_name);
-            if let Some(((from, inode), to)) = from.zip(place(kernel, to_directory, &to_name)) {
+            if let Some(to) = directory_to_change(kernel, to_directory, &to_name)
+                && let Some((from, inode)) = moved
+            {
                 to.attach(to_name.as_bytes(), &inode);
                 notify_rename(kernel, [(&from, name.as_bytes()), (&to, to_name.as_bytes())], &inode);
             }
@@ -97,9 +117,9 @@ fn change_files(kernel: &mut Kernel, call: Call, is_new: bool) -> Result<()> {
         }
         Call::Write { file, offset, data } => match known(kernel, file) {
             Some(link) if link.kind() == libc::S_IFLNK => set_target(kernel, &link, data),
-            _ => change_bytes(kernel, file, is_new, |content| content.write(offset, &data).map(drop))?,
+            _ => change_bytes(kernel, file, age, |content| content.write(offset, &data).map(drop))?,
         },
-        Call::Resize { file, size } => change_bytes(kernel, file, is_new, |content| content.resize(size))?,
+        Call::Resize { file, size } => change_bytes(kernel, file, age, |content| content.resize(size))?,
         Call::SetMode { file, mode } => {
             if let Some(inode) = known(kernel, file) {
                 kernel.io.linker_names.note_change_of(&inode);
@@ -112,7 +132,7 @@ fn change_files(kernel: &mut Kernel, call: Call, is_new: bool) -> Result<()> {
 }
 
 /// The directory in which a name is about to change. `None` if a mount of this host covers the name.
-fn place(kernel: &mut Kernel, directory: u64, name: impl AsRef<[u8]>) -> Option<Rc<Inode>> {
+fn directory_to_change(kernel: &mut Kernel, directory: u64, name: impl AsRef<[u8]>) -> Option<Rc<Inode>> {
     let directory = known(kernel, directory)?;
     kernel.io.linker_names.note_change(&directory, name.as_ref());
     let is_covered = entry(&directory, name.as_ref()).is_some_and(|inode| inode.mounted.get().is_some());
@@ -125,20 +145,20 @@ fn entry(directory: &Inode, name: &[u8]) -> Option<Rc<Inode>> {
 
 /// Removes a name, and returns its directory and the file that had it.
 fn take_name(kernel: &mut Kernel, directory: u64, name: &str) -> Option<(Rc<Inode>, Rc<Inode>)> {
-    let directory = place(kernel, directory, name)?;
+    let directory = directory_to_change(kernel, directory, name)?;
     let inode = entry(&directory, name.as_bytes())?;
     directory.detach(name.as_bytes());
     Some((directory, inode))
 }
 
-fn create(kernel: &mut Kernel, directory: u64, name: &[u8], stored: &StoredFile, is_new: bool) -> Result<()> {
+fn create(kernel: &mut Kernel, directory: u64, name: &[u8], stored: &StoredFile, age: Age) -> Result<()> {
     let mounted = kernel.io.shared_volumes.volume_with(stored.file).expect("this host mounts it");
     mounted.top.volume.next_number.update(|next| next.max(stored.file + 1));
-    let Some(directory) = place(kernel, directory, name) else { return Ok(()) };
-    // The other node may have stored a file of the layer, which this host finds there too.
-    let inode = match child(kernel, &directory, name).filter(|_| !is_new) {
-        Some(inode) => inode,
-        None => {
+    let Some(directory) = directory_to_change(kernel, directory, name) else { return Ok(()) };
+    let inode = match child(kernel, &directory, name) {
+        // The other node has stored a file of the layer, which this host finds there too.
+        Some(inode) if age == Age::Preexisting => inode,
+        _ => {
             let inode = Rc::new(load_file(kernel, &directory.volume, stored)?);
             directory.attach(name, &inode);
             inode
@@ -151,8 +171,8 @@ fn create(kernel: &mut Kernel, directory: u64, name: &[u8], stored: &StoredFile,
     {
         set_attributes(kernel, &inode, &attributes);
     }
-    if is_new {
-        notify_directory(kernel, &directory, name, &inode, libc::IN_CREATE, 0);
+    if age == Age::New {
+        notify_directory(kernel, &directory, name, &inode, libc::IN_CREATE, NO_COOKIE);
     }
     Ok(())
 }
@@ -168,7 +188,7 @@ fn set_target(kernel: &mut Kernel, empty: &Rc<Inode>, target: Vec<u8>) {
     link.owner.set(empty.owner.get());
     link.times.set(empty.times.get());
     kernel.io.shared_volumes.add(link.number, &link);
-    empty.parent().attach(&empty.place.borrow().1, &link);
+    empty.parent().attach(&empty.place.borrow().name, &link);
 }
 
 /// Detaches a file from its layer's bytes. It starts empty, because the other node reports all its bytes.
@@ -182,14 +202,14 @@ fn leave_origin(kernel: &mut Kernel, inode: &Inode) {
 fn change_bytes(
     kernel: &mut Kernel,
     file: u64,
-    is_new: bool,
+    age: Age,
     change: impl FnOnce(&mut Content) -> Result<()>,
 ) -> Result<()> {
     let Some(inode) = known(kernel, file) else { return Ok(()) };
     leave_origin(kernel, &inode);
     change(&mut inode.content()?.borrow_mut())?;
     futex::wake_all_in(kernel, inode.id());
-    if is_new {
+    if age == Age::New {
         notify_here(kernel, &inode, libc::IN_MODIFY);
     }
     Ok(())

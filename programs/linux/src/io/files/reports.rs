@@ -15,21 +15,18 @@ pub(in crate::io) const PART_SIZE: usize = 1 << 20;
 
 impl Volume {
     pub(in crate::io) fn report(&self, kernel: &mut Kernel, call: Call) {
-        match self.kept_as.get() {
-            Some(mount) => {
-                kernel.report(MachineChange::InMemory { mount: mount.into(), call: Box::new(call) })
-            }
-            None => {
-                let call = if self.reports_as_preexisting.get() {
-                    Call::Machine { change: MachineChange::Preexisting(Box::new(call)) }
-                } else {
-                    call
-                };
-                match &mut *self.held_calls.borrow_mut() {
-                    Some(held) => held.push(call),
-                    None => kernel.output.call(&call),
-                }
-            }
+        if let Some(mount) = self.kept_as.get() {
+            kernel.report(MachineChange::InMemory { mount: mount.into(), call: Box::new(call) });
+            return;
+        }
+        let call = if self.reports_as_preexisting.get() {
+            Call::Machine { change: MachineChange::Preexisting(Box::new(call)) }
+        } else {
+            call
+        };
+        match &mut *self.held_calls.borrow_mut() {
+            Some(held) => held.push(call),
+            None => kernel.output.call(&call),
         }
     }
 
@@ -75,10 +72,11 @@ pub(super) fn stored_mode(inode: &Inode) -> (FileKind, u32) {
 
 pub(super) fn report_attributes(kernel: &mut Kernel, inode: &Inode) {
     let has_owners = kernel.machine.has_writable_root;
-    let Some(file) = inode.stored.get().filter(|_| has_owners || kernel.boot.keeps(HostFault::RealMachine))
-    else {
+    let Some(file) = inode.stored.get() else { return };
+    let keeps_attributes = has_owners || kernel.boot.keeps(HostFault::RealMachine);
+    if !keeps_attributes {
         return;
-    };
+    }
     let Times { accessed, modified, changed, created } = inode.times.get();
     let mut attributes = FileAttributes::default();
     attributes.inode = inode.shown_number;
@@ -96,6 +94,7 @@ pub(super) fn report_attributes(kernel: &mut Kernel, inode: &Inode) {
     });
 }
 
+/// Reports the first read of each file on a disk.
 pub(in crate::io) fn report_read(kernel: &mut Kernel, inode: &Inode) {
     if let Some(file) = inode.on_disk()
         && kernel.io.read_files.insert(file)
@@ -133,7 +132,10 @@ pub(super) fn report_name(
 
 /// Reports the whole content of a file that the simulator believes to be empty.
 pub(super) fn report_content(kernel: &mut Kernel, inode: &Inode, content: &Content) -> Result<()> {
-    let Some(file) = inode.stored.get().filter(|_| 0 < content.size()) else { return Ok(()) };
+    let Some(file) = inode.stored.get() else { return Ok(()) };
+    if content.size() == 0 {
+        return Ok(());
+    }
     inode.volume.report(kernel, Call::Resize { file, size: content.size() });
     let parts = content.written_parts(&(0..content.size()));
     parts.into_iter().try_for_each(|part| report_bytes(kernel, inode, content, part))

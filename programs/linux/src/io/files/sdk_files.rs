@@ -3,7 +3,7 @@
 //! Every lookup returns a new file that isn't in any listing, so one process can't spoil it for the others, for example
 //! by changing its mode.
 
-use super::inode::{Body, Inode};
+use super::inode::{Body, Inode, Location};
 use crate::kernel::Kernel;
 use crate::outcome::Result;
 use crate::real::voidstar;
@@ -22,13 +22,16 @@ pub(super) fn cover(
     found: Option<Rc<Inode>>,
 ) -> Result<Option<Rc<Inode>>> {
     if name == voidstar::NAME.as_bytes() {
-        // Replace an image's own copy of the library wherever it is, because that copy would drop all messages.
-        return match (is_linked_dynamically(kernel), directory.path() == b"/usr/lib") {
-            (true, is_usual) if is_usual || found.is_some() => library(kernel, directory).map(Some),
+        let is_usual_place = directory.path() == b"/usr/lib";
+        if !is_linked_dynamically(kernel) {
             // Hide it from a static program, because an SDK gives up if the file exists but can't be loaded.
-            (false, true) => Ok(None),
-            _ => Ok(found),
-        };
+            return Ok(if is_usual_place { None } else { found });
+        }
+        // Replace an image's own copy of the library wherever it is, because that copy would drop all messages.
+        if is_usual_place || found.is_some() {
+            return library(kernel, directory).map(Some);
+        }
+        return Ok(None);
     }
     if directory.volume.device != SDK_DEVICE || !is_message_file(name) {
         return Ok(found);
@@ -36,14 +39,14 @@ pub(super) fn cover(
     let volume = &directory.volume;
     let inode = Inode::new(volume, volume.take_number(), libc::S_IFREG | 0o666, Body::empty_file(volume));
     inode.owner.set(kernel.credentials().owner());
-    inode.place.replace((Some(Rc::clone(directory)), name.to_vec()));
+    inode.place.replace(Location { directory: Some(Rc::clone(directory)), name: name.to_vec() });
     inode.names.set(1);
     Ok(Some(Rc::new(inode)))
 }
 
 /// Whether writes to a file are SDK messages. Such a file stays empty.
 pub(in crate::io) fn takes_messages(inode: &Inode) -> bool {
-    inode.volume.device == SDK_DEVICE && is_message_file(&inode.place.borrow().1)
+    inode.volume.device == SDK_DEVICE && is_message_file(&inode.place.borrow().name)
 }
 
 fn is_message_file(name: &[u8]) -> bool {

@@ -59,16 +59,16 @@ impl SharedVolumes {
 
     /// Records that a lock on the file with this [key](Inode::lock_key) was released or downgraded to a shared one.
     pub(in crate::io) fn note_unlock(&mut self, file: u64) {
-        let is_known =
-            self.volume_with(file).is_some_and(|it| it.reported_locks.iter().any(|lock| lock.file == file));
-        self.has_unlocked |= is_known;
+        let Some(mounted) = self.volume_with(file) else { return };
+        let is_known_to_others = mounted.reported_locks.iter().any(|lock| lock.file == file);
+        self.has_unlocked |= is_known_to_others;
     }
 }
 
 impl Inode {
     /// The number under which all hosts know a file of a shared volume.
     fn shared_number(&self) -> Option<u64> {
-        self.stored.get().filter(|_| self.volume.is_shared.get())
+        if self.volume.is_shared.get() { self.stored.get() } else { None }
     }
 
     /// The key that identifies this file in the lock table.
@@ -83,6 +83,7 @@ pub(in crate::io) fn load(kernel: &mut Kernel, start: &VolumeStart, size: u64) -
     let first = start.files[0].file;
     volume.is_shared.set(true);
     volume.is_full.set(kernel.io.fixed().data.volume.is_full.get());
+    // `top_of` takes the next number, which must be that of the top directory.
     volume.next_number.set(first);
     let top = Inode::top_of(&volume);
     top.stored.set(Some(first));
@@ -110,10 +111,11 @@ pub(in crate::io) fn report_endpoint(kernel: &mut Kernel, inode: &Inode) {
 
 /// Reports that a program watches a file with inotify.
 pub(in crate::io) fn report_watch(kernel: &mut Kernel, inode: &Inode) {
-    let mut mounted = kernel.io.shared_volumes.mounted.iter_mut();
-    if let Some((volume, mounted)) = mounted.find(|(_, it)| Rc::ptr_eq(&it.top.volume, &inode.volume))
-        && !std::mem::replace(&mut mounted.is_watched, true)
+    let mut all = kernel.io.shared_volumes.mounted.iter_mut();
+    if let Some((volume, mounted)) = all.find(|(_, mounted)| Rc::ptr_eq(&mounted.top.volume, &inode.volume))
+        && !mounted.is_watched
     {
+        mounted.is_watched = true;
         let file = first_file_of(*volume);
         kernel.report(MachineChange::Shared { file, news: VolumeUse::Watch });
     }
@@ -142,9 +144,9 @@ pub(in crate::io) fn end_step(kernel: &mut Kernel) {
         }
     }
     // Round down to less than the time until a busy host's next deadline, so that the other nodes get their turn first.
-    let ahead = kernel.clock.now().saturating_sub(kernel.step_began + 1) / 1_000;
-    if 0 < ahead && !kernel.io.shared_volumes.mounted.is_empty() {
-        changes.push(MachineChange::Ahead(ahead));
+    let ahead_microseconds = kernel.clock.now().saturating_sub(kernel.step_began + 1) / 1_000;
+    if 0 < ahead_microseconds && !kernel.io.shared_volumes.mounted.is_empty() {
+        changes.push(MachineChange::Ahead(ahead_microseconds));
     }
     changes.into_iter().for_each(|change| kernel.report(change));
 }

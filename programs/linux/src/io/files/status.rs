@@ -75,24 +75,17 @@ pub(in crate::io) struct VolumeStatus {
 impl Status {
     pub(in crate::io) fn of(inode: &Inode) -> Self {
         let times = inode.times.get();
-        let links = match &inode.body {
-            // Programs take 1 to mean that the number of subdirectories is not known.
-            Body::Directory(_) | Body::Input(_) | Body::Link(_) if !inode.volume.is_writable() => 1,
-            Body::Directory(_) if inode.origin.is_some() => inode.names.get(),
-            Body::Directory(directory) if inode.names.get() > 0 => {
-                2 + directory.entries.borrow().values().filter(|child| child.is_directory()).count() as u64
-            }
-            Body::Text(_) | Body::Shortcut(_) => 1,
-            _ => inode.names.get(),
+        let (number, links) = match inode.origin.as_ref().and_then(|origin| origin.linked.get()) {
+            Some(hard_link) => (hard_link.shown_number, hard_link.links),
+            None => (inode.shown_number, link_count(inode)),
         };
-        let linked = inode.origin.as_ref().and_then(|origin| origin.linked.get());
-        let (number, links) = linked.unwrap_or((inode.shown_number, links));
         let [user, group] = inode.owner.get();
         let blocks = match &inode.body {
             Body::File(content) => content.borrow().blocks(),
             Body::Link(_) => 0,
             _ => inode.size().div_ceil(BLOCK),
         };
+        // Linux's numbers for these devices, with the major number above the lowest byte.
         let special_device = match inode.body {
             Body::Device(Device::Null) => 0x103,
             Body::Device(Device::Zero) => 0x105,
@@ -118,7 +111,7 @@ impl Status {
     }
 
     pub(in crate::io) fn extended(self, created: i64) -> ExtendedStatus {
-        let split = |device: u64| [(device >> 8) as u32, (device & 0xff) as u32];
+        let major_and_minor = |device: u64| [(device >> 8) as u32, (device & 0xff) as u32];
         let [accessed, modified, changed] = self.times;
         ExtendedStatus {
             mask: libc::STATX_BASIC_STATS | libc::STATX_BTIME,
@@ -131,10 +124,24 @@ impl Status {
             size: self.size,
             sectors: self.sectors,
             times: [accessed, split_time(created), changed, modified],
-            special_device: split(self.special_device),
-            device: split(self.device),
+            special_device: major_and_minor(self.special_device),
+            device: major_and_minor(self.device),
             ..ExtendedStatus::zeroed()
         }
+    }
+}
+
+fn link_count(inode: &Inode) -> u64 {
+    match &inode.body {
+        // For a directory, programs take 1 to mean that the number of subdirectories is not known.
+        Body::Directory(_) | Body::Input(_) | Body::Link(_) if !inode.volume.is_writable() => 1,
+        Body::Directory(_) if inode.origin.is_some() => inode.names.get(),
+        // Its name, its own `.`, and the `..` of each subdirectory.
+        Body::Directory(directory) if inode.names.get() > 0 => {
+            2 + directory.entries.borrow().values().filter(|child| child.is_directory()).count() as u64
+        }
+        Body::Text(_) | Body::Shortcut(_) => 1,
+        _ => inode.names.get(),
     }
 }
 

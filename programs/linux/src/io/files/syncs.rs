@@ -22,14 +22,20 @@ pub(in crate::io) enum Scope {
     },
 }
 
-/// A scope, with the id of the description through which a program syncs it.
-pub(in crate::io) type Request = (Scope, Option<u64>);
+#[derive(Clone, Copy)]
+pub(in crate::io) struct Request {
+    pub(in crate::io) scope: Scope,
+    /// The id of the description through which a program syncs.
+    pub(in crate::io) description: Option<u64>,
+}
+
+/// The file number that stands for the whole disk.
+const WHOLE_DISK: u64 = 0;
 
 impl Scope {
-    /// The file's number, or 0 for the whole disk.
     fn file(self) -> u64 {
         match self {
-            Self::Everything => 0,
+            Self::Everything => WHOLE_DISK,
             Self::File(file) | Self::Data { file, .. } => file,
         }
     }
@@ -48,15 +54,17 @@ pub(in crate::io) struct Syncs {
     last_id: u64,
     /// The syncs in progress, by id. A call keeps this id as its progress between attempts.
     waiting: BTreeMap<u64, Waiting>,
-    /// The latest failure of each file. The key 0 holds the latest one of the whole disk.
+    /// The latest failure of each file. The key [`WHOLE_DISK`] holds the latest one of any file.
     failures: BTreeMap<u64, Failure>,
 }
 
 impl Syncs {
     /// Whether an earlier failure has yet to be reported to this request's description. It then counts as reported.
-    fn take_failure(&mut self, (scope, description): Request) -> bool {
-        let found = self.failures.get_mut(&scope.file()).zip(description);
-        found.is_some_and(|(failure, id)| id <= failure.last_description && failure.told.insert(id))
+    fn take_failure(&mut self, request: Request) -> bool {
+        let Some(description) = request.description else { return false };
+        let Some(failure) = self.failures.get_mut(&request.scope.file()) else { return false };
+        let was_open = description <= failure.last_description;
+        was_open && failure.told.insert(description)
     }
 
     pub(in crate::io) fn are_under_way(&self) -> bool {
@@ -71,6 +79,7 @@ struct Waiting {
     has_failed: Option<bool>,
     /// The remaining syncs of the same call, in reverse order.
     rest: Vec<Request>,
+    /// What the call returns if all its syncs succeed.
     result: u64,
 }
 
@@ -101,12 +110,12 @@ pub(in crate::io) fn resume(kernel: &mut Kernel) -> Option<Outcome> {
 }
 
 fn start_next(kernel: &mut Kernel, mut rest: Vec<Request>, result: u64) -> Outcome {
-    let Some(request @ (scope, _)) = rest.pop() else { return Ok(result) };
+    let Some(request) = rest.pop() else { return Ok(result) };
     report_mapped_writes(kernel)?;
     kernel.io.syncs.last_id += 1;
     let id = kernel.io.syncs.last_id;
-    kernel.output.call(&match scope {
-        Scope::Everything => Call::Sync { file: 0, id },
+    kernel.output.call(&match request.scope {
+        Scope::Everything => Call::Sync { file: WHOLE_DISK, id },
         Scope::File(file) => Call::Sync { file, id },
         Scope::Data { file, offset, length } => Call::SyncData { file, id, offset, length },
     });
@@ -121,7 +130,7 @@ pub(in crate::io) fn on_synced(kernel: &mut Kernel, id: u64, has_failed: bool) {
         waiting.has_failed = Some(has_failed);
         kernel.scheduler.wake(waiting.channel);
         if has_failed {
-            for file in [waiting.request.0.file(), Scope::Everything.file()] {
+            for file in [waiting.request.scope.file(), WHOLE_DISK] {
                 let failure = Failure { last_description: kernel.io.last_description, told: BTreeSet::new() };
                 kernel.io.syncs.failures.insert(file, failure);
             }

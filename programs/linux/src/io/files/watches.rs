@@ -1,6 +1,6 @@
 //! Keeps the inotify watches, and adds an event to their queues whenever a watched file changes.
 
-use super::inode::{Inode, Name};
+use super::inode::{Inode, Location, Name};
 use super::shared_volumes::report_notice;
 use crate::io::wait_queue::{READABLE, WaitQueue};
 use crate::kernel::Kernel;
@@ -9,6 +9,8 @@ use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
 
 const QUEUED_MAX: usize = 16384;
+/// The cookie of all events but those of a rename.
+pub(super) const NO_COOKIE: u32 = 0;
 
 #[derive(Default)]
 pub(in crate::io) struct Watches {
@@ -71,15 +73,15 @@ pub(super) fn notify_here(kernel: &mut Kernel, inode: &Inode, event: u32) {
     if kernel.io.watches.by_file.is_empty() {
         return;
     }
-    if let (Some(directory), name) = &*inode.place.borrow() {
-        notify_directory(kernel, directory, name, inode, event, 0);
+    if let Location { directory: Some(directory), name } = &*inode.place.borrow() {
+        notify_directory(kernel, directory, name, inode, event, NO_COOKIE);
     }
-    deliver(kernel, inode, event | directory_bit(inode), 0, b"");
+    deliver(kernel, inode, event | directory_bit(inode), NO_COOKIE, b"");
 }
 
 /// Reports an event to the watches of the file alone.
 pub(in crate::io) fn notify_self(kernel: &mut Kernel, inode: &Inode, event: u32) {
-    deliver(kernel, inode, event, 0, b"");
+    deliver(kernel, inode, event, NO_COOKIE, b"");
 }
 
 pub(in crate::io) fn notify_directory(
@@ -123,7 +125,9 @@ fn deliver(kernel: &mut Kernel, inode: &Inode, mask: u32, cookie: u32, name: &[u
         if is_wanted {
             watch.notices.push(kernel, Notice { watch: watch.number, mask, cookie, name: name.to_vec() });
         }
-        if mask & libc::IN_DELETE_SELF != 0 || is_wanted && watch.mask & libc::IN_ONESHOT != 0 {
+        let is_file_gone = mask & libc::IN_DELETE_SELF != 0;
+        let is_used_up = is_wanted && watch.mask & libc::IN_ONESHOT != 0;
+        if is_file_gone || is_used_up {
             watch.end(kernel);
         } else {
             kernel.io.watches.by_file.entry(inode.id()).or_default().push(watch);

@@ -47,17 +47,25 @@ const fn in_memory(path: &'static str, device: u64) -> Mount {
     Mount { path, device, source: "tmpfs", kind: "tmpfs" }
 }
 
-/// Each mount of this host, with its path and its access.
-fn of_host(kernel: &Kernel) -> Vec<(Mount, String, &'static str)> {
+/// One line of a list of mounts.
+struct Row {
+    mount: Mount,
+    /// Where programs see it, which may differ from the mount's usual path.
+    path: String,
+    access: &'static str,
+}
+
+fn of_host(kernel: &Kernel) -> Vec<Row> {
     let row = |mount: Mount| {
         let path = mount.path;
-        (mount, path.to_owned(), if [INPUTS.path, CGROUP.path].contains(&path) { "ro" } else { "rw" })
+        let access = if [INPUTS.path, CGROUP.path].contains(&path) { "ro" } else { "rw" };
+        Row { mount, path: path.to_owned(), access }
     };
     let cgroup = kernel.machine.memory_limit.map(|_| CGROUP);
     if !kernel.machine.has_writable_root {
         return ALL.into_iter().chain(cgroup).map(row).collect();
     }
-    let mut rows = vec![(DATA, "/".to_owned(), "rw")];
+    let mut rows = vec![Row { mount: DATA, path: "/".to_owned(), access: "rw" }];
     rows.extend([PROC, SYS, DEV, SHARED_MEMORY].into_iter().chain(cgroup).map(row));
     if kernel.machine.root == Path::new("/") {
         rows.extend([RUN, TMP, VAR_TMP].map(row));
@@ -65,21 +73,22 @@ fn of_host(kernel: &Kernel) -> Vec<(Mount, String, &'static str)> {
     rows.extend(kernel.io.mounts.iter().map(|top| {
         let mount = if top.volume.device == DATA.device { DATA } else { in_memory("", top.volume.device) };
         let path = String::from_utf8_lossy(&top.path()).replace(' ', r"\040");
-        (mount, path, if top.check_mount().is_ok() { "rw" } else { "ro" })
+        Row { mount, path, access: if top.check_mount().is_ok() { "rw" } else { "ro" } }
     }));
     rows
 }
 
 /// The text of `/proc/self/mounts`.
 pub(super) fn short_list(kernel: &Kernel) -> String {
-    let line =
-        |(Mount { source, kind, .. }, path, access)| format!("{source} {path} {kind} {access},noatime 0 0\n");
+    let line = |Row { mount: Mount { source, kind, .. }, path, access }| {
+        format!("{source} {path} {kind} {access},noatime 0 0\n")
+    };
     of_host(kernel).into_iter().map(line).collect()
 }
 
 /// The text of `/proc/self/mountinfo`.
 pub(super) fn long_list(kernel: &Kernel) -> String {
-    let line = |(id, (Mount { device, source, kind, .. }, path, access))| {
+    let line = |(id, Row { mount: Mount { device, source, kind, .. }, path, access })| {
         format!(
             "{id} 1 {}:{} / {path} {access},noatime - {kind} {source} {access}\n",
             device >> 8,

@@ -13,6 +13,9 @@ const PAGE: u64 = 4096;
 /// The resident size that every process reports, because the real one differs between runs.
 const RESIDENT_SIZE: u64 = 64 << 20;
 
+/// The unit of the times in `stat`, in nanoseconds.
+const TICK: u64 = SECOND / 100;
+
 const DIRECTORY: u32 = libc::S_IFDIR | 0o555;
 const LINK: u32 = libc::S_IFLNK | 0o777;
 
@@ -21,8 +24,8 @@ type Describe = fn(&Kernel, Pid, &Process) -> Vec<u8>;
 
 const FILES: [(&str, Describe); 11] = [
     ("cgroup", |_, _, _| b"0::/\n".to_vec()),
-    ("cmdline", |_, _, process| terminated(&process.arguments)),
-    ("environ", |_, _, process| terminated(&process.environment)),
+    ("cmdline", |_, _, process| zero_terminated(&process.arguments)),
+    ("environ", |_, _, process| zero_terminated(&process.environment)),
     ("io", |_, _, _| {
         b"rchar: 0\nwchar: 0\nsyscr: 0\nsyscw: 0\nread_bytes: 0\nwrite_bytes: 0\ncancelled_write_bytes: 0\n"
             .to_vec()
@@ -41,6 +44,7 @@ const FILES: [(&str, Describe); 11] = [
 /// The names that are not in [`FILES`].
 const OTHER_NAMES: [&str; 8] = ["comm", "cwd", "exe", "fd", "net", "oom_score_adj", "root", "task"];
 
+/// A new inode for `name` in `directory`, with the directory's owner.
 fn entry(directory: &Rc<Inode>, name: &[u8], mode: u32, body: Body) -> Rc<Inode> {
     Rc::new(Inode {
         owner: directory.owner.clone(),
@@ -48,6 +52,7 @@ fn entry(directory: &Rc<Inode>, name: &[u8], mode: u32, body: Body) -> Rc<Inode>
     })
 }
 
+/// Parses a name that is a number, without a plus sign or leading zeros.
 fn as_number(name: &[u8]) -> Option<i32> {
     let text = str::from_utf8(name).ok()?;
     text.parse().ok().filter(|number: &i32| number.to_string() == text)
@@ -61,6 +66,7 @@ fn process_of(kernel: &Kernel, id: Pid) -> Option<&Process> {
     kernel.processes.get(&pid_of(kernel, id))
 }
 
+/// The process id for `id`, which belongs to a thread or to a process.
 fn pid_of(kernel: &Kernel, id: Pid) -> Pid {
     kernel.threads.get(&id).map_or(id, |thread| thread.pid)
 }
@@ -79,7 +85,7 @@ impl Source for Processes {
             b"self" => (LINK, Body::Link(caller?.to_string().into_bytes())),
             // This file isn't listed, so it can't affect a program that doesn't know about it.
             b"seaworthy" => (libc::S_IFCHR | 0o666, Body::Device(Device::Statements)),
-            // Programs in containers write to the streams of the first process.
+            // Link to the server's first process, because programs in containers write to the streams of process 1.
             b"1" if kernel.machine.has_writable_root && kernel.server_job != INIT => {
                 (LINK, Body::Link(kernel.server_job.to_string().into_bytes()))
             }
@@ -139,8 +145,10 @@ struct Threads(Pid);
 
 impl Source for Threads {
     fn find(&self, kernel: &mut Kernel, directory: &Rc<Inode>, name: &[u8]) -> Option<Rc<Inode>> {
-        let tid = as_number(name)
-            .filter(|tid| kernel.threads.get(tid).is_some_and(|thread| thread.pid == self.0))?;
+        let tid = as_number(name)?;
+        if kernel.threads.get(&tid)?.pid != self.0 {
+            return None;
+        }
         Some(entry(directory, name, DIRECTORY, Body::directory_of(Task(tid))))
     }
 
@@ -203,7 +211,7 @@ fn thread_name(kernel: &Kernel, id: Pid) -> String {
     String::from_utf8_lossy(&Vec::from_iter(bytes)).into_owned()
 }
 
-fn terminated(texts: &[Vec<u8>]) -> Vec<u8> {
+fn zero_terminated(texts: &[Vec<u8>]) -> Vec<u8> {
     texts.iter().flat_map(|text| text.iter().copied().chain([0])).collect()
 }
 
@@ -216,23 +224,24 @@ fn state(kernel: &Kernel, id: Pid, process: &Process) -> &'static str {
 }
 
 fn statistics(kernel: &Kernel, id: Pid, process: &Process) -> Vec<u8> {
+    const REMAINING_FIELDS: usize = 27;
     let Process { parent, group, session, .. } = process;
     let name = thread_name(kernel, id);
     let state = &state(kernel, id, process)[..1];
-    let ticks = kernel.cpu_time(process) / (SECOND / 100);
+    let ticks = kernel.cpu_time(process) / TICK;
     let threads = process.threads.len();
-    let started = process.started / (SECOND / 100);
+    let started = process.started / TICK;
     let size = mapped_size(kernel, id);
     let resident = RESIDENT_SIZE / PAGE;
     let unlimited = u64::MAX;
-    let rest = " 0".repeat(27);
+    let rest = " 0".repeat(REMAINING_FIELDS);
     format!("{id} ({name}) {state} {parent} {group} {session} 0 -1 0 0 0 0 0 {ticks} 0 0 0 20 0 {threads} 0 {started} {size} {resident} {unlimited}{rest}\n")
         .into_bytes()
 }
 
 fn status(kernel: &Kernel, id: Pid, process: &Process) -> Vec<u8> {
     let pid = pid_of(kernel, id);
-    let own = kernel.threads.get(&id).map_or(&process.credentials, |thread| &thread.credentials);
+    let credentials = kernel.threads.get(&id).map_or(&process.credentials, |thread| &thread.credentials);
     let ids =
         |Ids { real, effective, saved, filesystem }| format!("{real}\t{effective}\t{saved}\t{filesystem}");
     let amount = |bytes: u64| format!("{:>8} kB", bytes >> 10);
@@ -244,9 +253,9 @@ fn status(kernel: &Kernel, id: Pid, process: &Process) -> Vec<u8> {
         ("Pid", id.to_string()),
         ("PPid", process.parent.to_string()),
         ("TracerPid", "0".to_owned()),
-        ("Uid", ids(own.user)),
-        ("Gid", ids(own.group)),
-        ("Groups", own.groups.iter().map(|group| format!("{group} ")).collect()),
+        ("Uid", ids(credentials.user)),
+        ("Gid", ids(credentials.group)),
+        ("Groups", credentials.groups.iter().map(|group| format!("{group} ")).collect()),
         ("VmPeak", amount(mapped_size(kernel, id))),
         ("VmSize", amount(mapped_size(kernel, id))),
         ("VmHWM", amount(RESIDENT_SIZE)),
@@ -256,11 +265,11 @@ fn status(kernel: &Kernel, id: Pid, process: &Process) -> Vec<u8> {
     ];
     let signals = kernel.signal_sets(id, &process.signals).map(|(name, set)| (name, format!("{set:016x}")));
     let rest = [
-        ("CapInh", format!("{:016x}", own.inheritable)),
-        ("CapPrm", format!("{:016x}", own.permitted)),
-        ("CapEff", format!("{:016x}", own.effective)),
-        ("CapBnd", format!("{:016x}", own.bounding)),
-        ("CapAmb", format!("{:016x}", own.ambient)),
+        ("CapInh", format!("{:016x}", credentials.inheritable)),
+        ("CapPrm", format!("{:016x}", credentials.permitted)),
+        ("CapEff", format!("{:016x}", credentials.effective)),
+        ("CapBnd", format!("{:016x}", credentials.bounding)),
+        ("CapAmb", format!("{:016x}", credentials.ambient)),
         ("Cpus_allowed_list", allowed_processors(kernel, id)),
         ("Mems_allowed_list", "0".to_owned()),
         ("voluntary_ctxt_switches", "0".to_owned()),
@@ -309,9 +318,8 @@ fn limits(_: &Kernel, _: Pid, process: &Process) -> Vec<u8> {
     let line = |name: &str, soft: &str, hard: &str, unit: &str| {
         format!("{name:<26}{soft:<21}{hard:<21}{unit:<10}\n")
     };
-    let lines = NAMES
-        .iter()
-        .zip(&process.limits)
-        .map(|((name, unit), it)| line(&format!("Max {name}"), &show(it.soft), &show(it.hard), unit));
+    let lines = NAMES.iter().zip(&process.limits).map(|((name, unit), limit)| {
+        line(&format!("Max {name}"), &show(limit.soft), &show(limit.hard), unit)
+    });
     (line("Limit", "Soft Limit", "Hard Limit", "Units") + &String::from_iter(lines)).into_bytes()
 }

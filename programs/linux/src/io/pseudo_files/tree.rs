@@ -13,14 +13,18 @@ pub(super) fn directory_for<'a>(
 ) -> (Rc<Inode>, &'a [u8]) {
     let mut names = path.split(|byte| *byte == b'/').filter(|name| !name.is_empty());
     let last = names.next_back().unwrap_or_default();
-    let directory = names.fold(Rc::clone(top), |directory, name| {
-        child(kernel, &directory, name).filter(|inode| inode.is_directory()).unwrap_or_else(|| {
-            let body = Body::Directory(Directory::default());
-            let inode = Rc::new(Inode::below(&directory, &top.volume, name, libc::S_IFDIR | 0o755, body));
-            directory.attach(name, &inode);
-            inode
-        })
-    });
+    let mut directory = Rc::clone(top);
+    for name in names {
+        directory = match child(kernel, &directory, name) {
+            Some(inode) if inode.is_directory() => inode,
+            _ => {
+                let body = Body::Directory(Directory::default());
+                let inode = Rc::new(Inode::below(&directory, &top.volume, name, libc::S_IFDIR | 0o755, body));
+                directory.attach(name, &inode);
+                inode
+            }
+        };
+    }
     (directory, last)
 }
 

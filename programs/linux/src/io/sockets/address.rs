@@ -10,7 +10,13 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 /// The prefix length of a host's subnet. A host can also reach hosts in other subnets.
 pub(in crate::io) const SUBNET_BITS: u8 = 16;
 
-// The sizes of `sockaddr_storage` and `sockaddr_un`.
+/// The size of the family, with which every `sockaddr` begins.
+const FAMILY_SIZE: usize = 2;
+
+// The sizes of `sockaddr_in`, `sockaddr_in6` without its scope, `sockaddr_nl`, `sockaddr_storage` and `sockaddr_un`.
+const IPV4_SIZE: usize = 16;
+const IPV6_SIZE_MIN: usize = 24;
+const NETLINK_SIZE: usize = 12;
 const STORAGE_SIZE: usize = 128;
 const UNIX_SIZE: usize = 110;
 
@@ -18,16 +24,18 @@ const UNIX_SIZE: usize = 110;
 pub(super) fn host_at(kernel: &Kernel, ip: IpAddr) -> Result<u64> {
     let IpAddr::V4(ip) = ip else { return Err(Errno::NETUNREACH.into()) };
     let machine = &kernel.machine;
-    match ip.octets() {
-        _ if let Some(node) = machine.nodes.iter().find(|node| machine.names.address_of(**node) == ip) => {
-            Ok(*node)
-        }
-        [10, _, 1, client] if machine.names.address_of(OPERATOR + u64::from(client)) == ip => {
-            Ok(OPERATOR + u64::from(client))
-        }
-        _ if broadcast_of(ip) == broadcast_of(machine.address()) => Err(Errno::HOSTUNREACH.into()),
-        _ => Err(Errno::NETUNREACH.into()),
+    if let Some(node) = machine.nodes.iter().find(|node| machine.names.address_of(**node) == ip) {
+        return Ok(*node);
     }
+    // The operator and the clients have addresses of this form.
+    if let [10, _, 1, client] = ip.octets() {
+        let host = OPERATOR + u64::from(client);
+        if machine.names.address_of(host) == ip {
+            return Ok(host);
+        }
+    }
+    let is_in_subnet = broadcast_of(ip) == broadcast_of(machine.address());
+    Err(if is_in_subnet { Errno::HOSTUNREACH } else { Errno::NETUNREACH }.into())
 }
 
 pub(super) fn broadcast_of(ip: Ipv4Addr) -> Ipv4Addr {
@@ -82,34 +90,40 @@ impl Family {
         address: Address,
         length: i32,
     ) -> Result<Option<SocketAddress>> {
-        require((2..=STORAGE_SIZE as i32).contains(&length), Errno::INVAL)?;
+        require((FAMILY_SIZE as i32..=STORAGE_SIZE as i32).contains(&length), Errno::INVAL)?;
         let raw = kernel.memory.read_bytes(address, length as usize)?;
         let family = i32::from(u16::from_ne_bytes([raw[0], raw[1]]));
         if family == libc::AF_UNSPEC {
             return Ok(None);
         }
-        let (least, wrong_family_error) = match self {
-            Self::Ipv4 => (16, Errno::AFNOSUPPORT),
-            Self::Ipv6 => (24, Errno::AFNOSUPPORT),
-            Self::Unix => (2, Errno::INVAL),
-            Self::Netlink => (12, Errno::INVAL),
+        let valid_sizes = match self {
+            Self::Ipv4 => IPV4_SIZE..=STORAGE_SIZE,
+            Self::Ipv6 => IPV6_SIZE_MIN..=STORAGE_SIZE,
+            Self::Unix => FAMILY_SIZE..=UNIX_SIZE,
+            Self::Netlink => NETLINK_SIZE..=STORAGE_SIZE,
         };
-        require(least <= raw.len() && (self != Self::Unix || raw.len() <= UNIX_SIZE), Errno::INVAL)?;
+        require(valid_sizes.contains(&raw.len()), Errno::INVAL)?;
+        let wrong_family_error = if self.is_internet() { Errno::AFNOSUPPORT } else { Errno::INVAL };
         require(family == self as i32, wrong_family_error)?;
         let internet = |ip: IpAddr| {
-            SocketAddress::Internet((ip.to_canonical(), u16::from_be_bytes([raw[2], raw[3]])).into())
+            let port = u16::from_be_bytes([raw[2], raw[3]]);
+            SocketAddress::Internet((ip.to_canonical(), port).into())
         };
         Ok(Some(match self {
             Self::Ipv4 => internet(bytemuck::pod_read_unaligned::<[u8; 4]>(&raw[4..8]).into()),
             Self::Ipv6 => internet(bytemuck::pod_read_unaligned::<[u8; 16]>(&raw[8..24]).into()),
-            Self::Unix if raw.get(2) == Some(&0) => SocketAddress::Unix(raw[2..].to_vec()),
-            Self::Unix => {
-                SocketAddress::Unix(raw[2..].iter().copied().take_while(|byte| *byte != 0).collect())
+            // An abstract name may contain zeros, whereas a path ends at the first one.
+            Self::Unix if raw.get(FAMILY_SIZE) == Some(&0) => {
+                SocketAddress::Unix(raw[FAMILY_SIZE..].to_vec())
             }
+            Self::Unix => SocketAddress::Unix(
+                raw[FAMILY_SIZE..].iter().copied().take_while(|byte| *byte != 0).collect(),
+            ),
             Self::Netlink => SocketAddress::Netlink { port: bytemuck::pod_read_unaligned(&raw[4..8]) },
         }))
     }
 
+    /// The bytes of a `sockaddr`. Only a path gets a terminating zero, and all other zeros are padding or unused fields.
     pub(super) fn encode(self, address: &SocketAddress) -> Vec<u8> {
         let family = &(self as u16).to_ne_bytes()[..];
         match address {

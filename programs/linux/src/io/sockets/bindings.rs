@@ -7,7 +7,7 @@ use crate::io::descriptors::table;
 use crate::io::errors::require;
 use crate::io::files::changes::create;
 use crate::io::files::inode::Body;
-use crate::io::files::paths::{Lookup, find, resolve};
+use crate::io::files::paths::{FOLLOWS_LINK, Lookup, find, resolve};
 use crate::io::files::shared_volumes::report_endpoint;
 use crate::kernel::Kernel;
 use crate::outcome::{Errno, Result};
@@ -28,9 +28,10 @@ impl PortUse {
 
     /// Whether the two bindings can't share a port.
     fn excludes(self, other: Self, other_listens: bool) -> bool {
-        let may_share = self.reuses_port && other.reuses_port
-            || self.reuses_address && other.reuses_address && !other_listens;
-        (self.covers(other.ip) || other.covers(self.ip)) && !may_share
+        let overlaps = self.covers(other.ip) || other.covers(self.ip);
+        let shares_port = self.reuses_port && other.reuses_port;
+        let shares_address = self.reuses_address && other.reuses_address && !other_listens;
+        overlaps && !shares_port && !shares_address
     }
 }
 
@@ -49,13 +50,16 @@ pub(super) fn socket_at(
 ) -> Option<Rc<Socket>> {
     let sockets = bound_to(kernel, &Binding::Port(kind, to.port())).iter().filter(|socket| accepts(socket));
     let mut fitting: Vec<_> =
-        sockets.filter(|socket| socket.port_use().is_some_and(|it| it.covers(to.ip()))).collect();
+        sockets.filter(|socket| socket.port_use().is_some_and(|port_use| port_use.covers(to.ip()))).collect();
+    // Being connected counts more than being bound to the exact address.
     let exactness = |socket: &Socket| {
-        (socket.remote.borrow().is_some(), socket.port_use().is_some_and(|it| it.ip == to.ip()))
+        let is_connected = socket.remote.borrow().is_some();
+        let has_exact_ip = socket.port_use().is_some_and(|port_use| port_use.ip == to.ip());
+        (is_connected, has_exact_ip)
     };
     let best = fitting.iter().map(|socket| exactness(socket)).max()?;
     fitting.retain(|socket| exactness(socket) == best);
-    // Sockets with SO_REUSEPORT divide the senders among themselves.
+    // Sockets with SO_REUSEPORT divide the senders among themselves. Otherwise the one that was bound last wins.
     let index = if fitting[0].has_option(REUSES_PORT) {
         usize::from(from.port()) % fitting.len()
     } else {
@@ -76,11 +80,12 @@ pub(super) fn is_public(kernel: &Kernel, port: u16) -> bool {
 
 /// The Unix socket with this name.
 pub(super) fn socket_named(kernel: &mut Kernel, kind: Kind, name: &[u8]) -> Result<Rc<Socket>> {
-    let binding = if *name.first().ok_or(Errno::INVAL)? == 0 {
+    require(!name.is_empty(), Errno::INVAL)?;
+    let binding = if is_abstract(name) {
         Binding::AbstractName(kind, name.to_vec())
     } else {
         let start = Rc::clone(&table(kernel).directory);
-        let inode = find(kernel, start, name, true)?;
+        let inode = find(kernel, start, name, FOLLOWS_LINK)?;
         require(inode.kind() == libc::S_IFSOCK, Errno::CONNREFUSED)?;
         inode.check_access(kernel.credentials(), libc::W_OK)?;
         report_endpoint(kernel, &inode);
@@ -91,13 +96,21 @@ pub(super) fn socket_named(kernel: &mut Kernel, kind: Kind, name: &[u8]) -> Resu
     Ok(Rc::clone(socket))
 }
 
-/// An ephemeral port that no socket of this kind has.
+/// Whether a Unix socket's name exists outside the file system.
+fn is_abstract(name: &[u8]) -> bool {
+    name.first() == Some(&0)
+}
+
+/// An ephemeral port that no socket of this kind has. The first search starts at a random port, and each later one
+/// after the previous result.
 fn free_port(kernel: &mut Kernel, kind: Kind) -> Option<u16> {
     let first = *EPHEMERAL_PORTS.start();
     let count = EPHEMERAL_PORTS.len() as u16;
-    let last =
-        kernel.io.network.last_port.unwrap_or_else(|| first + kernel.random.below(count.into()) as u16);
-    let mut ports = (1..=count).map(|step| first + (last - first + step) % count);
+    let previous = match kernel.io.network.last_port {
+        Some(port) => port,
+        None => first + kernel.random.below(count.into()) as u16,
+    };
+    let mut ports = (1..=count).map(|step| first + (previous - first + step) % count);
     let port = ports.find(|port| bound_to(kernel, &Binding::Port(kind, *port)).is_empty())?;
     kernel.io.network.last_port = Some(port);
     Some(port)
@@ -152,17 +165,26 @@ impl Socket {
             address.set_port(free_port(kernel, self.kind).ok_or(Errno::ADDRINUSE)?);
         } else {
             self.check_port(kernel, address)?;
-            let wanted = self.port_use_at(address.ip());
-            let now = kernel.clock.now();
-            let lingering = &mut kernel.io.network.lingering;
-            lingering.retain(|_, end| now < *end);
-            let is_taken = lingering
-                .keys()
-                .any(|(port, earlier)| *port == address.port() && wanted.excludes(*earlier, false));
-            require(!is_taken || self.kind != Kind::Stream, Errno::ADDRINUSE)?;
+            self.check_time_wait(kernel, address)?;
         }
         self.register(kernel, Binding::Port(self.kind, address.port()), SocketAddress::Internet(address));
         Ok(())
+    }
+
+    /// Fails if a connection in TIME_WAIT prevents this TCP socket from using `address`.
+    fn check_time_wait(&self, kernel: &mut Kernel, address: SocketAddr) -> Result<()> {
+        let now = kernel.clock.now();
+        let lingering = &mut kernel.io.network.lingering;
+        lingering.retain(|_, end| now < *end);
+        if self.kind != Kind::Stream {
+            return Ok(());
+        }
+        let wanted = self.port_use_at(address.ip());
+        let other_listens = false;
+        let is_taken = lingering
+            .keys()
+            .any(|(port, earlier)| *port == address.port() && wanted.excludes(*earlier, other_listens));
+        require(!is_taken, Errno::ADDRINUSE)
     }
 
     /// Fails if another socket's binding prevents this socket from using `address`.
@@ -180,9 +202,10 @@ impl Socket {
     fn bind_name(&self, kernel: &mut Kernel, mut name: Vec<u8>) -> Result<()> {
         require(!self.is_bound(), Errno::INVAL)?;
         if name.is_empty() {
+            // Without a name, the socket gets an abstract one of five hexadecimal digits.
             name = format!("\0{:05x}", free_port(kernel, self.kind).ok_or(Errno::NOSPC)?).into_bytes();
         }
-        let binding = if name[0] == 0 {
+        let binding = if is_abstract(&name) {
             Binding::AbstractName(self.kind, name.clone())
         } else {
             let start = Rc::clone(&table(kernel).directory);

@@ -4,7 +4,7 @@ use super::address::{Family, SocketAddress, host_at, is_local, own_ip, route};
 use super::bindings::{is_public, listener_at, socket_named};
 use super::name_server;
 use super::options::{KEEPS_ALIVE, ONLY_IPV6, USER_TIMEOUT};
-use super::socket::{Binding, Link, Socket, State};
+use super::socket::{Binding, Closing, Link, Socket, State};
 use crate::io::errors::require;
 use crate::io::wait_queue::{ANY_CHANGE, READABLE};
 use crate::kernel::Kernel;
@@ -54,7 +54,7 @@ impl Socket {
     pub(super) fn stop_listening(&self, kernel: &mut Kernel) {
         self.set_listening(kernel, State::Unconnected);
         for socket in self.backlog.take() {
-            socket.end(kernel, true);
+            socket.end(kernel, Closing::Reset);
         }
         self.queue.wake(kernel, ANY_CHANGE);
     }
@@ -74,9 +74,9 @@ impl Socket {
     }
 
     /// Releases the connection, binding and unread messages of a socket that isn't listening.
-    pub(super) fn end(&self, kernel: &mut Kernel, resets: bool) {
+    pub(super) fn end(&self, kernel: &mut Kernel, closing: Closing) {
         if self.has_connections() {
-            self.disconnect(kernel, resets);
+            self.disconnect(kernel, closing);
         }
         self.unbind(kernel);
         self.inbox.take().discard(kernel);
@@ -123,6 +123,7 @@ impl Socket {
         require(!lacks_route, Errno::NETUNREACH)?;
         self.bind_if_needed(kernel)?;
         let (from, to) = route(kernel, self.internet_address().ok_or(Errno::AFNOSUPPORT)?, to);
+        // A socket that is bound to a loopback address can't reach other hosts.
         require(is_local(kernel, to.ip()) || !from.ip().is_loopback(), Errno::INVAL)?;
         Ok((from, to))
     }
@@ -133,12 +134,13 @@ impl Socket {
         if name_server::is_at(kernel, to) {
             return Err(unsupported("DNS over TCP; the name server of a host answers only over UDP"));
         }
-        let host = if is_local(kernel, to.ip()) { None } else { Some(host_at(kernel, to.ip())?) };
+        let other_host = if is_local(kernel, to.ip()) { None } else { Some(host_at(kernel, to.ip())?) };
         self.local.replace(SocketAddress::Internet(from));
         self.remote.replace(Some(SocketAddress::Internet(to)));
         self.state.set(State::Connecting);
         self.owes_connect_result.set(true);
-        if let Some(host) = host {
+        if let Some(host) = other_host {
+            // The streams that a host opens have odd numbers.
             let stream = 2 * kernel.io.network.streams_opened + 1;
             kernel.io.network.streams_opened += 1;
             kernel.output.call(&Call::Connect {
@@ -160,7 +162,7 @@ impl Socket {
     /// Resets a TCP socket to its unconnected state. It keeps its port.
     pub(super) fn forget_connection(&self, kernel: &mut Kernel) {
         debug_assert!(self.family != Family::Unix, "a Unix socket connects only once");
-        self.disconnect(kernel, true);
+        self.disconnect(kernel, Closing::Reset);
         self.inbox.take();
         self.remote.take();
         self.state.set(State::Unconnected);

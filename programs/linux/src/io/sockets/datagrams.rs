@@ -45,10 +45,11 @@ pub(super) fn deliver_udp(kernel: &mut Kernel, from: SocketAddr, to: SocketAddr,
 
 /// Handles a datagram that found no socket at `to`. The sender gets an error only if it is connected to that address.
 pub(super) fn on_refused(kernel: &mut Kernel, from: SocketAddr, to: SocketAddr) {
-    if let Some(socket) =
-        receiver_at(kernel, to, from).filter(|socket| socket.state.get() == State::Connected)
+    // The sender is the socket that would receive a reply.
+    if let Some(sender) = receiver_at(kernel, to, from)
+        && sender.state.get() == State::Connected
     {
-        socket.set_error(kernel, Errno::CONNREFUSED);
+        sender.set_error(kernel, Errno::CONNREFUSED);
     }
 }
 
@@ -72,6 +73,7 @@ impl Socket {
             }
             other => (Link::None, other),
         };
+        // Clearing the destination also gives up a port that the socket didn't get from `bind`.
         if remote.is_none() && self.family.is_internet() && !self.has_chosen_address.get() {
             self.unbind(kernel);
             self.local.replace(self.family.no_address());
@@ -131,15 +133,7 @@ impl Socket {
                 self.send_udp(kernel, buffers, to)
             }
             Family::Unix => {
-                let receiver = match to {
-                    Some(SocketAddress::Unix(name)) => socket_named(kernel, self.kind, name)?,
-                    _ if self.state.get() == State::Connected => {
-                        self.local_peer().ok_or(Errno::CONNREFUSED)?
-                    }
-                    _ => return Err(Errno::NOTCONN.into()),
-                };
-                require(receiver.local_peer().is_none_or(|peer| std::ptr::eq(&*peer, self)), Errno::PERM)?;
-                require(!receiver.receives_no_more.get(), Errno::PIPE)?;
+                let receiver = self.unix_receiver(kernel, to)?;
                 require(self.has_room_at(&receiver), Errno::AGAIN)?;
                 let bytes = buffers.take(kernel, size_max)?;
                 let from = self.is_bound().then(|| self.local.borrow().clone());
@@ -151,6 +145,20 @@ impl Socket {
         }
     }
 
+    /// The socket named `to`, or else the connected one. Fails if it doesn't accept datagrams from this socket.
+    fn unix_receiver(&self, kernel: &mut Kernel, to: Option<&SocketAddress>) -> Result<Rc<Self>> {
+        let receiver = match to {
+            Some(SocketAddress::Unix(name)) => socket_named(kernel, self.kind, name)?,
+            _ if self.state.get() == State::Connected => self.local_peer().ok_or(Errno::CONNREFUSED)?,
+            _ => return Err(Errno::NOTCONN.into()),
+        };
+        let is_connected_elsewhere = receiver.local_peer().is_some_and(|peer| !std::ptr::eq(&*peer, self));
+        require(!is_connected_elsewhere, Errno::PERM)?;
+        require(!receiver.receives_no_more.get(), Errno::PIPE)?;
+        Ok(receiver)
+    }
+
+    /// Sends a UDP datagram. One to an address that no host has is dropped without an error.
     fn send_udp(&self, kernel: &mut Kernel, buffers: &mut Buffers, to: SocketAddr) -> Result<()> {
         require(to.port() != 0, Errno::INVAL)?;
         let is_broadcast =
@@ -167,7 +175,8 @@ impl Socket {
                 deliver_udp(kernel, to, from, reply);
             }
         } else if is_local(kernel, to.ip()) {
-            if !deliver_udp(kernel, from, to, bytes) {
+            let has_receiver = deliver_udp(kernel, from, to, bytes);
+            if !has_receiver {
                 on_refused(kernel, from, to);
             }
         } else if let Ok(host) = host_at(kernel, to.ip()) {
@@ -184,6 +193,7 @@ impl Socket {
 
     fn ask_netlink(&self, kernel: &mut Kernel, buffers: &mut Buffers) -> Result<()> {
         let request = buffers.take(kernel, usize::MAX)?;
+        // An unbound socket gets its process id as its port.
         let port = match *self.local.borrow() {
             SocketAddress::Netlink { port: port @ 1.. } => port,
             _ => kernel.pid() as u32,

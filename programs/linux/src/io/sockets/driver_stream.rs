@@ -3,7 +3,7 @@
 
 use super::address::Family;
 use super::inbox::Envelope;
-use super::socket::{Kind, Socket, State};
+use super::socket::{Closing, Kind, Socket, State};
 use crate::kernel::Kernel;
 use crate::outcome::Errno;
 use seaworthy_wire::host::Call;
@@ -52,6 +52,6 @@ impl DriverStream {
     }
 
     pub(crate) fn close(&self, kernel: &mut Kernel) {
-        self.0.end(kernel, false);
+        self.0.end(kernel, Closing::Orderly);
     }
 }

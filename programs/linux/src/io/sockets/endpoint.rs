@@ -3,7 +3,7 @@
 use super::address::SocketAddress;
 use super::inbox::{Envelope, Receipt};
 use super::options::LOW_WATER;
-use super::socket::{Kind, Socket, State};
+use super::socket::{Closing, Kind, Socket, State};
 use crate::io::blocking::Transfer;
 use crate::io::buffers::Buffers;
 use crate::io::description::{Description, Endpoint, nameless_inode};
@@ -104,7 +104,8 @@ impl Socket {
 impl Endpoint for Socket {
     fn read(&self, kernel: &mut Kernel, buffers: &mut Buffers) -> Result<()> {
         if buffers.left() > 0 {
-            self.receive(kernel, buffers, false)?.envelope.discard(kernel);
+            let peeks = false;
+            self.receive(kernel, buffers, peeks)?.envelope.discard(kernel);
         }
         Ok(())
     }
@@ -115,10 +116,11 @@ impl Endpoint for Socket {
 
     fn readiness(&self, kernel: &mut Kernel) -> Events {
         let is_idle = self.has_connections() && self.state.get() == State::Unconnected;
+        let is_shut_both_ways = self.receives_no_more.get() && self.sends_no_more.get();
         events_if(self.is_readable() || !self.backlog.borrow().is_empty(), READABLE)
             | events_if(self.receives_no_more.get(), READABLE | ENDED)
             | events_if(self.is_writable(kernel), WRITABLE)
-            | events_if(is_idle || self.receives_no_more.get() && self.sends_no_more.get(), HUNG_UP)
+            | events_if(is_idle || is_shut_both_ways, HUNG_UP)
             | events_if(self.error.get().is_some(), FAILED)
     }
 
@@ -141,7 +143,7 @@ impl Endpoint for Socket {
             self.stop_listening(kernel);
         }
         let resets = self.is_tcp() && self.options.borrow().linger == Some(0);
-        self.end(kernel, resets);
+        self.end(kernel, if resets { Closing::Reset } else { Closing::Orderly });
         self.wake_senders(kernel);
     }
 }

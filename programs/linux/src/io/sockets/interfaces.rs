@@ -8,6 +8,9 @@ use crate::outcome::{Errno, Outcome};
 use bytemuck::{Pod, Zeroable, bytes_of};
 use std::net::Ipv4Addr;
 
+pub(super) const LOOPBACK_INDEX: u32 = 1;
+pub(super) const ETHERNET_INDEX: u32 = 2;
+
 pub(in crate::io) struct Interface {
     pub(in crate::io) index: u32,
     pub(in crate::io) name: &'static str,
@@ -25,7 +28,7 @@ pub(in crate::io) fn interfaces(kernel: &Kernel) -> [Interface; 2] {
     let [a, b, c, d] = ip.octets();
     [
         Interface {
-            index: 1,
+            index: LOOPBACK_INDEX,
             name: "lo",
             flags: (up | libc::IFF_LOOPBACK) as u32,
             hardware_kind: libc::ARPHRD_LOOPBACK,
@@ -35,10 +38,11 @@ pub(in crate::io) fn interfaces(kernel: &Kernel) -> [Interface; 2] {
             prefix_bits: 8,
         },
         Interface {
-            index: 2,
+            index: ETHERNET_INDEX,
             name: "eth0",
             flags: (up | libc::IFF_BROADCAST) as u32,
             hardware_kind: libc::ARPHRD_ETHER,
+            // The first byte marks a locally administered address.
             hardware_address: [2, 0, a, b, c, d],
             mtu: 1500,
             ip,
@@ -67,6 +71,7 @@ impl Interface {
     /// The body of `RTM_NEWLINK`.
     fn link_message(&self) -> Vec<u8> {
         const STATE_IS_UP: u8 = 6;
+        // An `ifinfomsg`: no family and the hardware kind, the index, the flags, and no changed flags.
         let head =
             [u32::from(self.hardware_kind) << 16, self.index, self.flags | libc::IFF_LOWER_UP as u32, 0];
         let attributes = [
@@ -81,6 +86,7 @@ impl Interface {
     /// The body of `RTM_NEWADDR`.
     fn address_message(&self) -> Vec<u8> {
         let scope = if self.is_loopback() { libc::RT_SCOPE_HOST } else { libc::RT_SCOPE_UNIVERSE };
+        // An `ifaddrmsg`, up to its index.
         let head = [libc::AF_INET as u8, self.prefix_bits, libc::IFA_F_PERMANENT as u8, scope];
         let mut attributes =
             [libc::IFA_ADDRESS, libc::IFA_LOCAL].map(|kind| attribute(kind, &self.ip.octets())).concat();
@@ -95,6 +101,7 @@ impl Interface {
     fn route_message(&self) -> Vec<u8> {
         let table = libc::RT_TABLE_MAIN;
         let scope = libc::RT_SCOPE_LINK;
+        // An `rtmsg`, whose prefix lengths, type of service and flags are 0.
         let head =
             [libc::AF_INET as u8, 0, 0, 0, table, libc::RTPROT_BOOT, scope, libc::RTN_UNICAST, 0, 0, 0, 0];
         [
@@ -106,9 +113,12 @@ impl Interface {
     }
 }
 
+/// An `rtattr` with its value.
 fn attribute(kind: u16, value: &[u8]) -> Vec<u8> {
-    let mut bytes = [bytes_of(&[4 + value.len() as u16, kind]), value].concat();
-    bytes.resize(bytes.len().next_multiple_of(4), 0);
+    const HEADER_SIZE: u16 = 4;
+    const ALIGNMENT: usize = 4;
+    let mut bytes = [bytes_of(&[HEADER_SIZE + value.len() as u16, kind]), value].concat();
+    bytes.resize(bytes.len().next_multiple_of(ALIGNMENT), 0);
     bytes
 }
 
@@ -141,17 +151,20 @@ pub(super) fn answer_netlink(kernel: &mut Kernel, protocol: i32, request: &[u8],
         return refusal(libc::ENOENT);
     }
     let all = interfaces(kernel);
-    let with_ipv4 = || all.iter().filter(|_| body.first() != Some(&(libc::AF_INET6 as u8)));
+    // The body begins with the family. No interface has an IPv6 address or route.
+    let asks_for_ipv6 = body.first() == Some(&(libc::AF_INET6 as u8));
+    let of_family: &[Interface] = if asks_for_ipv6 { &[] } else { &all };
     let is_dump = i32::from(header.flags) & libc::NLM_F_DUMP != 0;
     let (kind, bodies): (u16, Vec<Vec<u8>>) = match header.kind {
         libc::RTM_GETLINK if is_dump => {
             (libc::RTM_NEWLINK, all.iter().map(Interface::link_message).collect())
         }
         libc::RTM_GETADDR if is_dump => {
-            (libc::RTM_NEWADDR, with_ipv4().map(Interface::address_message).collect())
+            (libc::RTM_NEWADDR, of_family.iter().map(Interface::address_message).collect())
         }
         libc::RTM_GETROUTE if is_dump => {
-            (libc::RTM_NEWROUTE, with_ipv4().skip(1).map(Interface::route_message).collect())
+            // Skip `lo`, which has no default route.
+            (libc::RTM_NEWROUTE, of_family.iter().skip(1).map(Interface::route_message).collect())
         }
         other => {
             kernel.lacks(&format!("the netlink request {other}"), Errno::OPNOTSUPP);
@@ -160,7 +173,7 @@ pub(super) fn answer_netlink(kernel: &mut Kernel, protocol: i32, request: &[u8],
     };
     let listed: Vec<u8> = bodies.iter().flat_map(|body| message(kind, libc::NLM_F_MULTI, body)).collect();
     let done = message(libc::NLMSG_DONE as u16, libc::NLM_F_MULTI, &[0; 4]);
-    [listed, done].into_iter().filter(|datagram| !datagram.is_empty()).collect()
+    if listed.is_empty() { vec![done] } else { vec![listed, done] }
 }
 
 /// An `ifreq`.
@@ -186,26 +199,28 @@ fn socket_address(ip: Ipv4Addr) -> Vec<u8> {
 
 /// Performs an `ioctl` that queries an interface. Returns `None` for any other command.
 pub(in crate::io) fn control(kernel: &mut Kernel, command: u64, argument: Address) -> Option<Outcome> {
-    let value: fn(&Interface) -> Vec<u8> = match command {
+    let value_of: fn(&Interface) -> Vec<u8> = match command {
         libc::SIOCGIFCONF => return Some(list(kernel, argument)),
-        libc::SIOCGIFINDEX | libc::SIOCGIFNAME => |it| bytes_of(&it.index).to_vec(),
-        libc::SIOCGIFFLAGS => |it| bytes_of(&it.flags).to_vec(),
-        libc::SIOCGIFMTU => |it| bytes_of(&it.mtu).to_vec(),
+        libc::SIOCGIFINDEX | libc::SIOCGIFNAME => |interface| bytes_of(&interface.index).to_vec(),
+        libc::SIOCGIFFLAGS => |interface| bytes_of(&interface.flags).to_vec(),
+        libc::SIOCGIFMTU => |interface| bytes_of(&interface.mtu).to_vec(),
         libc::SIOCGIFMETRIC | libc::SIOCGIFTXQLEN | libc::SIOCGIFMAP => |_| Vec::new(),
-        libc::SIOCGIFHWADDR => |it| [bytes_of(&it.hardware_kind), &it.hardware_address].concat(),
-        libc::SIOCGIFADDR | libc::SIOCGIFDSTADDR => |it| socket_address(it.ip),
-        libc::SIOCGIFNETMASK => |it| socket_address(it.mask()),
-        libc::SIOCGIFBRDADDR => |it| socket_address(it.broadcast()),
+        libc::SIOCGIFHWADDR => {
+            |interface| [bytes_of(&interface.hardware_kind), &interface.hardware_address].concat()
+        }
+        libc::SIOCGIFADDR | libc::SIOCGIFDSTADDR => |interface| socket_address(interface.ip),
+        libc::SIOCGIFNETMASK => |interface| socket_address(interface.mask()),
+        libc::SIOCGIFBRDADDR => |interface| socket_address(interface.broadcast()),
         libc::SIOCETHTOOL => return Some(Err(Errno::OPNOTSUPP.into())),
         _ => return None,
     };
     Some(kernel.memory.read::<Request>(argument).and_then(|request| {
-        let is_meant = |it: &Interface| match command {
-            libc::SIOCGIFNAME => request.value.starts_with(bytes_of(&it.index)),
-            _ => request.name.starts_with(&it.terminated_name()),
+        let is_requested = |interface: &Interface| match command {
+            libc::SIOCGIFNAME => request.value.starts_with(bytes_of(&interface.index)),
+            _ => request.name.starts_with(&interface.terminated_name()),
         };
-        let interface = interfaces(kernel).into_iter().find(is_meant).ok_or(Errno::NODEV)?;
-        kernel.memory.write(argument, &Request::new(&interface, &value(&interface)))?;
+        let interface = interfaces(kernel).into_iter().find(is_requested).ok_or(Errno::NODEV)?;
+        kernel.memory.write(argument, &Request::new(&interface, &value_of(&interface)))?;
         Ok(0)
     }))
 }
@@ -213,7 +228,8 @@ pub(in crate::io) fn control(kernel: &mut Kernel, command: u64, argument: Addres
 /// Performs `SIOCGIFCONF`, which lists the interfaces. Without a buffer, it only stores the required length.
 fn list(kernel: &mut Kernel, argument: Address) -> Outcome {
     let [room, buffer] = kernel.memory.read::<[u64; 2]>(argument)?;
-    let mut requests = interfaces(kernel).map(|it| Request::new(&it, &socket_address(it.ip))).to_vec();
+    let mut requests =
+        interfaces(kernel).map(|interface| Request::new(&interface, &socket_address(interface.ip))).to_vec();
     if buffer != 0 {
         require(room as i32 >= 0, Errno::INVAL)?;
         requests.truncate(room as u32 as usize / size_of::<Request>());

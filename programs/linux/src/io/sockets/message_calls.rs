@@ -4,6 +4,7 @@
 use super::address::{Family, SocketAddress, as_ipv6, store};
 use super::endpoint::{Sending, socket_of};
 use super::inbox::{Envelope, Receipt};
+use super::interfaces::{ETHERNET_INDEX, LOOPBACK_INDEX};
 use super::options::{PASSES_CREDENTIALS, Side, WANTS_DESTINATION, WANTS_IPV6_DESTINATION};
 use super::socket::{Kind, Socket};
 use crate::io::blocking::{Transfer, WaitLimit};
@@ -50,6 +51,9 @@ struct ControlHeader {
 }
 
 const CONTROL_HEADER_SIZE: usize = size_of::<ControlHeader>();
+/// Each control message starts at a multiple of this.
+const CONTROL_ALIGNMENT: usize = 8;
+const FD_SIZE: usize = size_of::<i32>();
 
 fn wait_limit(description: &Description, socket: &Socket, side: Side, flags: i32) -> WaitLimit {
     if flags & libc::MSG_DONTWAIT != 0 {
@@ -113,10 +117,11 @@ fn send(
         return Err(unsupported("MSG_MORE for a datagram"));
     }
     let mut sending = Sending { suppresses_sigpipe: flags & libc::MSG_NOSIGNAL != 0, ..Sending::default() };
-    if header.name != 0 && header.name_length != 0 && !socket.has_connections() {
+    let has_destination = header.name != 0 && header.name_length != 0;
+    if has_destination && !socket.has_connections() {
         sending.to = socket.family.read(kernel, header.name, header.name_length)?;
     }
-    // If an earlier attempt made progress, it already sent the descriptions with its first bytes.
+    // Skip the control messages if an earlier attempt made progress. It sent the descriptions with its first bytes.
     if kernel.attempt().progress == 0 {
         sending.envelope.descriptions = read_control(kernel, &socket, header)?;
     }
@@ -140,7 +145,7 @@ fn read_control(kernel: &mut Kernel, socket: &Socket, header: &Header) -> Result
         let body = rest.get(CONTROL_HEADER_SIZE..length).ok_or(Errno::INVAL)?;
         match (level, kind) {
             (libc::SOL_SOCKET, libc::SCM_RIGHTS) if socket.family == Family::Unix => {
-                for fd in body.as_chunks::<4>().0 {
+                for fd in body.as_chunks::<FD_SIZE>().0 {
                     descriptions.push(any_description(kernel, pod_read_unaligned(fd))?);
                 }
             }
@@ -156,13 +161,14 @@ fn read_control(kernel: &mut Kernel, socket: &Socket, header: &Header) -> Result
             (libc::IPPROTO_UDP, _) => return Err(kernel.lacks("UDP segmentation", Errno::INVAL)),
             _ => return Err(Errno::INVAL.into()),
         }
-        rest = rest.get(length.next_multiple_of(8)..).unwrap_or_default();
+        rest = rest.get(length.next_multiple_of(CONTROL_ALIGNMENT)..).unwrap_or_default();
     }
     require(descriptions.len() <= DESCRIPTIONS_MAX, Errno::INVAL)?;
     Ok(descriptions)
 }
 
-/// Handles several messages, and returns their number. Only the first one may wait.
+/// Handles several messages, and returns their number. Only the first one may wait, so `handle` gets the address of
+/// each header and the flags to add.
 fn batch(
     kernel: &mut Kernel,
     headers: Address,
@@ -172,11 +178,13 @@ fn batch(
     let count = u64::from(count.min(MESSAGES_MAX));
     for index in 0..count {
         let header = headers.wrapping_add(index * BATCH_ITEM_SIZE);
-        match handle(kernel, header, if index == 0 { 0 } else { libc::MSG_DONTWAIT }) {
+        let more_flags = if index == 0 { 0 } else { libc::MSG_DONTWAIT };
+        match handle(kernel, header, more_flags) {
             Ok(length) => kernel.memory.write(header + size_of::<Header>() as u64, &(length as u32))?,
             Err(Stop::Error(_)) if index > 0 => return Ok(index),
             Err(stop) => return Err(stop),
         }
+        // The next message starts at its first byte.
         kernel.attempt_mut().progress = 0;
     }
     Ok(count)
@@ -260,8 +268,11 @@ fn receive(
     let transfer = Transfer { description, wait_limit, wants_all: wants_all && !peeks };
     socket.await_low_water(kernel, &transfer, buffers)?;
     let count = transfer.run(kernel, buffers, |kernel, buffers| {
-        // A read ends once it has received descriptions. An error that follows some bytes is left for the next call.
-        if receipt.envelope.descriptions.is_empty() && (buffers.done() == 0 || !socket.has_only_error()) {
+        // A step without progress ends the read. It ends once it has received descriptions, and it leaves an error that
+        // follows some bytes for the next call.
+        let has_descriptions = !receipt.envelope.descriptions.is_empty();
+        let is_error_next = buffers.done() > 0 && socket.has_only_error();
+        if !has_descriptions && !is_error_next {
             receipt = socket.receive(kernel, buffers, peeks)?;
         }
         Ok(())
@@ -287,7 +298,9 @@ fn store_sender(
 /// The control messages of one read.
 struct Control {
     bytes: Vec<u8>,
+    /// The size of the program's buffer for them.
     room: usize,
+    /// Whether something didn't fit.
     is_cut: bool,
 }
 
@@ -298,44 +311,58 @@ impl Control {
     }
 
     fn add(&mut self, level: i32, kind: i32, body: &[u8]) {
-        let room = self.body_room();
-        self.is_cut |= room.is_none_or(|room| room < body.len());
-        if let Some(body) = room.map(|room| &body[..room.min(body.len())]) {
-            let header = ControlHeader { length: CONTROL_HEADER_SIZE + body.len(), level, kind };
-            self.bytes.extend(bytes_of(&header));
-            self.bytes.extend(body);
-            self.bytes.resize(self.bytes.len().next_multiple_of(8).min(self.room), 0);
-        }
+        let Some(room) = self.body_room() else {
+            self.is_cut = true;
+            return;
+        };
+        self.is_cut |= room < body.len();
+        let body = &body[..room.min(body.len())];
+        let header = ControlHeader { length: CONTROL_HEADER_SIZE + body.len(), level, kind };
+        self.bytes.extend(bytes_of(&header));
+        self.bytes.extend(body);
+        self.bytes.resize(self.bytes.len().next_multiple_of(CONTROL_ALIGNMENT).min(self.room), 0);
     }
 
     fn add_envelope(&mut self, kernel: &mut Kernel, socket: &Socket, envelope: Envelope, flags: i32) {
         if let Some(ip) = envelope.destination {
-            let interface_index: u32 = if ip.is_loopback() { 1 } else { 2 };
-            let interface: &[u8] = &interface_index.to_ne_bytes();
-            if socket.has_option(WANTS_IPV6_DESTINATION) {
-                let body = [&as_ipv6(ip).octets(), interface].concat();
-                self.add(libc::IPPROTO_IPV6, libc::IPV6_PKTINFO, &body);
-            }
-            if let IpAddr::V4(ip) = ip
-                && socket.has_option(WANTS_DESTINATION)
-            {
-                let body = [interface, &ip.octets(), &ip.octets()].concat();
-                self.add(libc::IPPROTO_IP, libc::IP_PKTINFO, &body);
-            }
+            self.add_destination(socket, ip);
         }
         if socket.family == Family::Unix && socket.has_option(PASSES_CREDENTIALS) {
             let [user, _, group, _] = kernel.credentials_of(envelope.sender).shown_ids();
             let credentials = [envelope.sender as u32, user, group];
             self.add(libc::SOL_SOCKET, libc::SCM_CREDENTIALS, bytes_of(&credentials));
         }
+        self.add_descriptions(kernel, envelope.descriptions, flags);
+    }
+
+    /// Adds the address at which a datagram arrived, in each form that the socket has asked for.
+    fn add_destination(&mut self, socket: &Socket, ip: IpAddr) {
+        let interface_index = if ip.is_loopback() { LOOPBACK_INDEX } else { ETHERNET_INDEX };
+        let interface: &[u8] = &interface_index.to_ne_bytes();
+        if socket.has_option(WANTS_IPV6_DESTINATION) {
+            let body = [&as_ipv6(ip).octets(), interface].concat();
+            self.add(libc::IPPROTO_IPV6, libc::IPV6_PKTINFO, &body);
+        }
+        if let IpAddr::V4(ip) = ip
+            && socket.has_option(WANTS_DESTINATION)
+        {
+            // An `in_pktinfo` has both the local address and the packet's destination, which are the same here.
+            let body = [interface, &ip.octets(), &ip.octets()].concat();
+            self.add(libc::IPPROTO_IP, libc::IP_PKTINFO, &body);
+        }
+    }
+
+    /// Installs as many of the passed descriptions as there is room for, and releases the others.
+    fn add_descriptions(&mut self, kernel: &mut Kernel, descriptions: Vec<Rc<Description>>, flags: i32) {
         let install_flags = if flags & libc::MSG_CMSG_CLOEXEC != 0 { libc::O_CLOEXEC } else { 0 };
-        let sent = envelope.descriptions.len();
+        let sent = descriptions.len();
+        let most = self.body_room().unwrap_or(0) / FD_SIZE;
         let mut numbers = Vec::new();
-        for description in envelope.descriptions {
-            if numbers.len() < self.body_room().unwrap_or(0) / 4 {
-                numbers.extend(install(kernel, description, install_flags).ok().map(|fd| fd as i32));
-            } else {
+        for description in descriptions {
+            if most <= numbers.len() {
                 description.release(kernel);
+            } else if let Ok(fd) = install(kernel, description, install_flags) {
+                numbers.push(fd as i32);
             }
         }
         if !numbers.is_empty() {

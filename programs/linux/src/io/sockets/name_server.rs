@@ -9,6 +9,13 @@ use std::net::{Ipv4Addr, SocketAddr};
 
 const PORT: u16 = 53;
 const HEADER_SIZE: usize = 12;
+const LABEL_LENGTH_MAX: u8 = 63;
+
+// The bits in the first byte of a header's flags, and the one in the second.
+const IS_RESPONSE: u8 = 0x80;
+const IS_AUTHORITATIVE: u8 = 0x04;
+const WANTS_RECURSION: u8 = 0x01;
+const OFFERS_RECURSION: u8 = 0x80;
 
 // The record types that this server has: `A` and `PTR`.
 const ADDRESS: u16 = 1;
@@ -25,6 +32,7 @@ pub(super) fn is_at(kernel: &Kernel, address: SocketAddr) -> bool {
 
 /// The reply to a query, or `None` unless the message is a standard query with one question.
 pub(super) fn reply(kernel: &mut Kernel, query: &[u8]) -> Option<Vec<u8>> {
+    // Flags below 8 mean a query with the standard opcode, and `0, 1` is the number of questions.
     let (&[id_high, id_low, flags @ 0..8, _, 0, 1, ..], body) = query.split_first_chunk::<HEADER_SIZE>()?
     else {
         return None;
@@ -43,10 +51,12 @@ pub(super) fn reply(kernel: &mut Kernel, query: &[u8]) -> Option<Vec<u8>> {
     if let Some(position) = kernel.machine.names.take_preferred(&records) {
         records.swap(0, position);
     }
-    // The header says that the answer is authoritative, echoes the request for recursion, and offers recursion.
-    let mut reply =
-        vec![id_high, id_low, 0x84 | flags & 1, 0x80 | code, 0, 1, 0, records.len() as u8, 0, 0, 0, 0];
-    reply.extend(&body[..body.len() - rest.len()]);
+    let reply_flags = IS_RESPONSE | IS_AUTHORITATIVE | flags & WANTS_RECURSION;
+    let mut reply = vec![id_high, id_low, reply_flags, OFFERS_RECURSION | code];
+    // The numbers of questions, answers, authority records and additional records, in two bytes each.
+    reply.extend([0, 1, 0, records.len() as u8, 0, 0, 0, 0]);
+    let question = &body[..body.len() - rest.len()];
+    reply.extend(question);
     for record in records {
         // This is a compressed name, which points to the one in the question.
         let name_of_question = [0xc0, HEADER_SIZE as u8];
@@ -69,16 +79,20 @@ fn records_of(kernel: &mut Kernel, name: &str) -> (u16, Vec<Vec<u8>>) {
     let (kind, records): (_, Vec<_>) = match name.strip_suffix(".in-addr.arpa").map(str::parse::<Ipv4Addr>) {
         Some(Ok(reversed)) => {
             let host = names.host_at(Ipv4Addr::from_bits(reversed.to_bits().swap_bytes()));
-            has_left_out = host.is_some_and(|it| it.is_absent);
-            let present = host.iter().filter(|it| !it.is_absent);
-            (POINTER, present.map(|it| encode_name(&it.name_of_address)).collect())
+            has_left_out = host.is_some_and(|host| host.is_absent);
+            let present = host.iter().filter(|host| !host.is_absent);
+            (POINTER, present.map(|host| encode_name(&host.name_of_address)).collect())
         }
         _ => {
-            let hosts = names.hosts_named(name).filter(|host| {
-                has_left_out |= !host.resolves_as(name);
-                host.resolves_as(name)
-            });
-            (ADDRESS, hosts.map(|host| host.address.octets().into()).collect())
+            let mut addresses: Vec<Vec<u8>> = Vec::new();
+            for host in names.hosts_named(name) {
+                if host.resolves_as(name) {
+                    addresses.push(host.address.octets().into());
+                } else {
+                    has_left_out = true;
+                }
+            }
+            (ADDRESS, addresses)
         }
     };
     if has_left_out {
@@ -94,7 +108,7 @@ fn records_of(kernel: &mut Kernel, name: &str) -> (u16, Vec<Vec<u8>>) {
 fn read_name(mut bytes: &[u8]) -> Option<(String, &[u8])> {
     let mut labels = Vec::new();
     loop {
-        let (length, rest) = bytes.split_first().filter(|(length, _)| **length < 64)?;
+        let (length, rest) = bytes.split_first().filter(|(length, _)| **length <= LABEL_LENGTH_MAX)?;
         let (label, rest) = rest.split_at_checked((*length).into())?;
         if label.is_empty() {
             return Some((labels.join("."), rest));

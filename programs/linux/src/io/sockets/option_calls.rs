@@ -31,10 +31,12 @@ fn check_level(socket: &Socket, level: i32) -> Result<()> {
 }
 
 /// The result of using an option that the host doesn't implement.
-fn missing(kernel: &mut Kernel, option @ (level, name): OptionName) -> Stop {
+fn missing_option(kernel: &mut Kernel, option @ (level, name): OptionName) -> Stop {
+    if !(1..=NAME_MAX).contains(&name) {
+        return Errno::NOPROTOOPT.into();
+    }
     let what = format!("the socket option {name} of the level {level}");
     match option {
-        _ if !(1..=NAME_MAX).contains(&name) => Errno::NOPROTOOPT.into(),
         (IPPROTO_IP, libc::IP_ADD_MEMBERSHIP | libc::IP_MULTICAST_IF | libc::MCAST_JOIN_GROUP)
         | (IPPROTO_IPV6, libc::IPV6_ADD_MEMBERSHIP | libc::IPV6_MULTICAST_IF | libc::MCAST_JOIN_GROUP) => {
             kernel.lacks("multicast", Errno::NODEV)
@@ -63,23 +65,29 @@ pub(crate) fn setsockopt(
             require(size_of::<Timeval>() as i32 <= length, Errno::INVAL)?;
             let time: Timeval = kernel.memory.read(value)?;
             require((0..1_000_000).contains(&time.microseconds), Errno::DOM)?;
-            // A time of 0 means no limit, and a negative one expires at once.
-            let timeout = time.nanoseconds().map_or(Some(0), |timeout| (timeout > 0).then_some(timeout));
+            // A time of 0 means no limit. A negative one, which can't be converted, expires at once.
+            let timeout = match time.nanoseconds() {
+                Ok(0) => None,
+                Ok(timeout) => Some(timeout),
+                Err(_) => Some(0),
+            };
             socket.options.borrow_mut().timeouts[side_of(name) as usize] = timeout;
         }
         (SOL_SOCKET, libc::SO_LINGER) => {
-            require(8 <= length, Errno::INVAL)?;
+            require(size_of::<[i32; 2]>() as i32 <= length, Errno::INVAL)?;
             let [is_on, seconds] = kernel.memory.read::<[i32; 2]>(value)?;
             socket.options.borrow_mut().linger = (is_on != 0).then_some(seconds);
         }
         (SOL_SOCKET, libc::SO_RCVBUFFORCE | libc::SO_SNDBUFFORCE) => return Err(Errno::PERM.into()),
+        // These options can only be read.
         (
             SOL_SOCKET,
             libc::SO_TYPE | libc::SO_ERROR | libc::SO_DOMAIN | libc::SO_PROTOCOL | libc::SO_ACCEPTCONN,
         )
         | (SOL_SOCKET, libc::SO_PEERCRED | libc::SO_SNDLOWAT) => return Err(Errno::NOPROTOOPT.into()),
         option => {
-            let values = values_of(option).ok_or_else(|| missing(kernel, option))?;
+            let values = values_of(option).ok_or_else(|| missing_option(kernel, option))?;
+            // The value is an `int`, but the IP level also accepts a single byte.
             let number = match length {
                 4.. => kernel.memory.read::<i32>(value)?,
                 1.. if level == IPPROTO_IP => kernel.memory.read::<u8>(value)?.into(),
@@ -98,13 +106,15 @@ fn set_number(
     values: Values,
     number: i32,
 ) -> Result<()> {
-    if let Some(name) = options::ignored_delay(option).filter(|_| number != 0) {
+    if number != 0
+        && let Some(name) = options::ignored_delay(option)
+    {
         kernel.does_without(name);
     }
     require(option != options::ONLY_IPV6 || !socket.is_bound(), Errno::INVAL)?;
     let number = match values {
         _ if option == options::LOW_WATER => {
-            // The peer must be able to send this much before anything is read.
+            // Cap the mark, because the peer must be able to send that much before anything is read.
             let most = kernel.io.network.window as u32 / 4;
             if most < number as u32 {
                 kernel.does_without("a large `SO_RCVLOWAT`");
@@ -112,27 +122,28 @@ fn set_number(
             (number as u32).clamp(1, most) as i32
         }
         Values::Switch => (number != 0).into(),
-        Values::Range(_, least, most) => {
-            Some(number).filter(|it| (least..=most).contains(it)).ok_or(Errno::INVAL)?
+        Values::Range { min, max, .. } => {
+            require((min..=max).contains(&number), Errno::INVAL)?;
+            number
         }
         // Linux doubles the value to leave room for its bookkeeping.
-        Values::Size(least) => (2 * (number as u32).min(BUFFER_SIZE as u32) as i32).max(least),
+        Values::Size { min } => (2 * (number as u32).min(BUFFER_SIZE as u32) as i32).max(min),
     };
-    let before = socket.option(option);
+    let has_changed = number != socket.option(option);
     socket.options.borrow_mut().numbers.insert(option, number);
     if option == options::SEND_BUFFER {
         socket.queue.wake(kernel, WRITABLE);
     } else if option == options::LOW_WATER {
         socket.queue.wake(kernel, READABLE);
-    } else if option == options::USER_TIMEOUT && number != before {
+    } else if option == options::USER_TIMEOUT && has_changed {
         socket.stop_user_timeout(kernel);
         socket.start_user_timeout(kernel);
     }
     let configures_probes =
         [options::IDLE_SECONDS, options::PROBE_SECONDS, options::PROBE_COUNT].contains(&option);
-    let matters = configures_probes && socket.has_option(options::KEEPS_ALIVE)
+    let affects_timeouts = (configures_probes && socket.has_option(options::KEEPS_ALIVE))
         || [options::KEEPS_ALIVE, options::USER_TIMEOUT].contains(&option);
-    if matters && number != before {
+    if affects_timeouts && has_changed {
         socket.report_timeouts(kernel);
     }
     Ok(())
@@ -149,7 +160,8 @@ pub(crate) fn getsockopt(
     let socket = socket_at(kernel, fd)?;
     check_level(&socket, level)?;
     let room = usize::try_from(kernel.memory.read::<i32>(length)?).map_err(|_| Errno::INVAL)?;
-    let mut bytes = encode(kernel, &socket, (level, name)).ok_or_else(|| missing(kernel, (level, name)))?;
+    let mut bytes =
+        encode(kernel, &socket, (level, name)).ok_or_else(|| missing_option(kernel, (level, name)))?;
     if (level, name) == (IPPROTO_TCP, libc::TCP_INFO) {
         kernel.does_without("the times and counters of `TCP_INFO`");
     }
@@ -159,6 +171,7 @@ pub(crate) fn getsockopt(
     Ok(0)
 }
 
+/// The value of an option as `getsockopt` stores it, or `None` if the host doesn't implement the option.
 fn encode(kernel: &Kernel, socket: &Socket, option: OptionName) -> Option<Vec<u8>> {
     let number = match option {
         (SOL_SOCKET, name @ (libc::SO_RCVTIMEO | libc::SO_SNDTIMEO)) => {
@@ -170,6 +183,7 @@ fn encode(kernel: &Kernel, socket: &Socket, option: OptionName) -> Option<Vec<u8
         }
         (SOL_SOCKET, libc::SO_PEERCRED) => {
             let pid = if socket.family == Family::Unix { socket.peer_pid.get() as u32 } else { 0 };
+            // Without a peer, the process id is 0, and the user and the group are -1.
             let [_, user, _, group] =
                 if pid == 0 { [u32::MAX; 4] } else { kernel.credentials_of(pid as i32).shown_ids() };
             return Some(bytes_of(&[pid, user, group]).to_vec());
@@ -179,17 +193,13 @@ fn encode(kernel: &Kernel, socket: &Socket, option: OptionName) -> Option<Vec<u8
         (SOL_SOCKET, libc::SO_TYPE) => socket.kind as i32,
         (SOL_SOCKET, libc::SO_DOMAIN) => socket.family as i32,
         (SOL_SOCKET, libc::SO_PROTOCOL) if socket.is_tcp() => IPPROTO_TCP,
-        (SOL_SOCKET, libc::SO_PROTOCOL) => {
-            if socket.family.is_internet() {
-                libc::IPPROTO_UDP
-            } else {
-                socket.netlink_protocol.get()
-            }
-        }
+        (SOL_SOCKET, libc::SO_PROTOCOL) if socket.family.is_internet() => libc::IPPROTO_UDP,
+        (SOL_SOCKET, libc::SO_PROTOCOL) => socket.netlink_protocol.get(),
         (SOL_SOCKET, libc::SO_ACCEPTCONN) => (socket.state.get() == State::Listening).into(),
         (SOL_SOCKET, libc::SO_ERROR) => socket.error.take().map_or(0, Errno::raw_os_error),
         (SOL_SOCKET, libc::SO_SNDLOWAT) => 1,
-        _ => values_of(option).map(|_| socket.option(option))?,
+        _ if values_of(option).is_some() => socket.option(option),
+        _ => return None,
     };
     Some(bytes_of(&number).to_vec())
 }
@@ -214,7 +224,8 @@ fn tcp_state(socket: &Socket) -> u8 {
 /// A `tcp_info` with zero times and counters. The sizes are those of a new connection, because programs divide by them.
 fn tcp_information(socket: &Socket) -> Vec<u8> {
     const FIRST_CONGESTION_WINDOW: i32 = 10;
-    let mut bytes = vec![0; 232];
+    const TCP_INFO_SIZE: usize = 232;
+    let mut bytes = vec![0; TCP_INFO_SIZE];
     let segment = socket.option((IPPROTO_TCP, libc::TCP_MAXSEG));
     bytes[0] = tcp_state(socket);
     for (offset, value) in [

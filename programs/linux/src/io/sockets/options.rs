@@ -28,10 +28,10 @@ pub(super) const ONLY_IPV6: OptionName = (IPPROTO_IPV6, libc::IPV6_V6ONLY);
 pub(super) enum Values {
     /// Either 0 or 1, with a default of 0.
     Switch,
-    /// The default, the minimum and the maximum.
-    Range(i32, i32, i32),
-    /// A buffer size, with its minimum.
-    Size(i32),
+    /// A number within limits.
+    Range { default: i32, min: i32, max: i32 },
+    /// A buffer size.
+    Size { min: i32 },
 }
 
 /// The default buffer size, which is also the most that a program can request.
@@ -54,30 +54,36 @@ pub(super) fn values_of(option: OptionName) -> Option<Values> {
         (SOL_NETLINK, libc::NETLINK_EXT_ACK | libc::NETLINK_GET_STRICT_CHK | libc::NETLINK_CAP_ACK) => {
             Values::Switch
         }
-        RECEIVE_BUFFER => Values::Size(2304),
-        SEND_BUFFER => Values::Size(4608),
-        IDLE_SECONDS => Values::Range(7200, 1, 32767),
-        PROBE_SECONDS => Values::Range(75, 1, 32767),
-        PROBE_COUNT => Values::Range(9, 1, 127),
-        USER_TIMEOUT => Values::Range(0, 0, i32::MAX),
-        (SOL_SOCKET, libc::SO_PRIORITY) => Values::Range(0, 0, 6),
-        LOW_WATER => Values::Range(1, i32::MIN, i32::MAX),
-        (IPPROTO_TCP, libc::TCP_MAXSEG) => Values::Range(1448, 0, 32767),
-        (IPPROTO_TCP, libc::TCP_SYNCNT) => Values::Range(6, 1, 127),
-        (IPPROTO_TCP, libc::TCP_LINGER2) => Values::Range(60, i32::MIN, i32::MAX),
-        (IPPROTO_TCP, libc::TCP_QUICKACK) => Values::Range(1, i32::MIN, i32::MAX),
+        RECEIVE_BUFFER => Values::Size { min: 2304 },
+        SEND_BUFFER => Values::Size { min: 4608 },
+        IDLE_SECONDS => Values::Range { default: 7200, min: 1, max: 32767 },
+        PROBE_SECONDS => Values::Range { default: 75, min: 1, max: 32767 },
+        PROBE_COUNT => Values::Range { default: 9, min: 1, max: 127 },
+        USER_TIMEOUT => Values::Range { default: 0, min: 0, max: i32::MAX },
+        (SOL_SOCKET, libc::SO_PRIORITY) => Values::Range { default: 0, min: 0, max: 6 },
+        LOW_WATER => Values::Range { default: 1, min: i32::MIN, max: i32::MAX },
+        (IPPROTO_TCP, libc::TCP_MAXSEG) => Values::Range { default: 1448, min: 0, max: 32767 },
+        (IPPROTO_TCP, libc::TCP_SYNCNT) => Values::Range { default: 6, min: 1, max: 127 },
+        (IPPROTO_TCP, libc::TCP_LINGER2) => Values::Range { default: 60, min: i32::MIN, max: i32::MAX },
+        (IPPROTO_TCP, libc::TCP_QUICKACK) => Values::Range { default: 1, min: i32::MIN, max: i32::MAX },
         (IPPROTO_TCP, libc::TCP_DEFER_ACCEPT | libc::TCP_NOTSENT_LOWAT) => {
-            Values::Range(0, i32::MIN, i32::MAX)
+            Values::Range { default: 0, min: i32::MIN, max: i32::MAX }
         }
-        (IPPROTO_TCP, libc::TCP_FASTOPEN | libc::TCP_WINDOW_CLAMP) => Values::Range(0, 0, i32::MAX),
-        (IPPROTO_IP, libc::IP_TOS) | (IPPROTO_IPV6, libc::IPV6_TCLASS) => Values::Range(0, -1, 255),
-        (IPPROTO_IP, libc::IP_TTL) | (IPPROTO_IPV6, libc::IPV6_UNICAST_HOPS) => Values::Range(64, -1, 255),
+        (IPPROTO_TCP, libc::TCP_FASTOPEN | libc::TCP_WINDOW_CLAMP) => {
+            Values::Range { default: 0, min: 0, max: i32::MAX }
+        }
+        (IPPROTO_IP, libc::IP_TOS) | (IPPROTO_IPV6, libc::IPV6_TCLASS) => {
+            Values::Range { default: 0, min: -1, max: 255 }
+        }
+        (IPPROTO_IP, libc::IP_TTL) | (IPPROTO_IPV6, libc::IPV6_UNICAST_HOPS) => {
+            Values::Range { default: 64, min: -1, max: 255 }
+        }
         (IPPROTO_IP, libc::IP_MTU_DISCOVER) | (IPPROTO_IPV6, libc::IPV6_MTU_DISCOVER) => {
-            Values::Range(1, 0, 5)
+            Values::Range { default: 1, min: 0, max: 5 }
         }
         (IPPROTO_IP, libc::IP_MULTICAST_TTL | libc::IP_MULTICAST_LOOP | libc::IP_MULTICAST_ALL)
         | (IPPROTO_IPV6, libc::IPV6_MULTICAST_HOPS | libc::IPV6_MULTICAST_LOOP | libc::IPV6_MULTICAST_ALL) => {
-            Values::Range(1, -1, 255)
+            Values::Range { default: 1, min: -1, max: 255 }
         }
         _ => return None,
     })
@@ -142,8 +148,8 @@ pub(super) struct Options {
 impl Options {
     pub(super) fn get(&self, option: OptionName) -> i32 {
         self.numbers.get(&option).copied().unwrap_or_else(|| match values_of(option) {
-            Some(Values::Range(default, ..)) => default,
-            Some(Values::Size(_)) => BUFFER_SIZE,
+            Some(Values::Range { default, .. }) => default,
+            Some(Values::Size { .. }) => BUFFER_SIZE,
             Some(Values::Switch) | None => 0,
         })
     }

@@ -16,6 +16,8 @@ use std::rc::Rc;
 
 const FLAGS: i32 = libc::SOCK_NONBLOCK | libc::SOCK_CLOEXEC;
 const KIND_MASK: i32 = 0xf;
+/// Linux's `SOCK_MAX`, the first number that is no kind of socket.
+const FIRST_INVALID_KIND: i32 = 11;
 
 fn family_and_kind(kernel: &mut Kernel, family: i32, flags: i32, protocol: i32) -> Result<(Family, Kind)> {
     only_flags(flags, FLAGS | KIND_MASK)?;
@@ -36,7 +38,7 @@ fn family_and_kind(kernel: &mut Kernel, family: i32, flags: i32, protocol: i32) 
         (Family::Ipv4 | Family::Ipv6, libc::SOCK_STREAM) => (Kind::Stream, libc::IPPROTO_TCP),
         (Family::Ipv4 | Family::Ipv6, libc::SOCK_DGRAM) => (Kind::Datagrams, libc::IPPROTO_UDP),
         (Family::Ipv4 | Family::Ipv6, libc::SOCK_RAW) => return Err(Errno::PERM.into()),
-        (_, 11..) => return Err(Errno::INVAL.into()),
+        (_, FIRST_INVALID_KIND..) => return Err(Errno::INVAL.into()),
         _ => return Err(Errno::SOCKTNOSUPPORT.into()),
     };
     // Other protocols fail as on a Linux that was built without SCTP or Multipath TCP.
@@ -105,6 +107,7 @@ pub(crate) fn accept4(
         only_flags(flags, FLAGS)?;
         let listener = socket_of(description)?;
         require(listener.has_connections(), Errno::OPNOTSUPP)?;
+        // Without a free descriptor, fail before a connection leaves the backlog.
         free_number(kernel, 0)?;
         require(listener.state.get() == State::Listening, Errno::INVAL)?;
         let Some(socket) = listener.backlog.borrow_mut().pop_front() else {
@@ -132,6 +135,7 @@ pub(crate) fn connect(kernel: &mut Kernel, fd: i32, address: Address, length: i3
             peer if !socket.has_connections() => socket.choose_peer(kernel, peer)?,
             Some(SocketAddress::Unix(name)) => socket.connect_unix(kernel, &name)?,
             Some(SocketAddress::Internet(to)) => connect_tcp(kernel, description, &socket, to)?,
+            // The address is `AF_UNSPEC`, which returns a TCP socket to its unconnected state.
             _ if !socket.is_tcp() => return Err(Errno::INVAL.into()),
             _ if socket.state.get() == State::Listening => socket.stop_listening(kernel),
             _ => socket.forget_connection(kernel),
@@ -155,6 +159,7 @@ fn connect_tcp(
     }
     match socket.state.get() {
         State::Connecting => Err(match wait_limit.wait(kernel, description) {
+            // A call that can't wait at all has found an earlier `connect` under way. Any other one has timed out.
             Stop::Error(_) if kernel.attempt().is_first => Errno::ALREADY.into(),
             Stop::Error(_) => Errno::INPROGRESS.into(),
             wait => wait,
@@ -184,7 +189,7 @@ pub(crate) fn shutdown(kernel: &mut Kernel, fd: i32, how: i32) -> Outcome {
         }
         State::Unconnected | State::Gone if socket.is_tcp() => return Err(Errno::NOTCONN.into()),
         state => {
-            // Programs shut a UDP socket down to wake its reader, and ignore the error.
+            // Shut down even if the call then fails, because programs do that to wake the reader of a UDP socket.
             socket.shut_down(kernel, receiving, sending);
             require(state == State::Connected || socket.family == Family::Unix, Errno::NOTCONN)?;
         }

@@ -14,6 +14,8 @@ use std::collections::{BTreeMap, VecDeque};
 use std::net::{IpAddr, SocketAddr};
 use std::rc::{Rc, Weak};
 
+const NANOSECONDS_PER_MICROSECOND: u64 = 1_000;
+
 #[derive(Default)]
 pub(in crate::io) struct Network {
     /// How many bytes a stream may send before the peer has read any.
@@ -28,6 +30,7 @@ pub(in crate::io) struct Network {
     pub(super) lingering: BTreeMap<(u16, PortUse), u64>,
     /// The connections whose peer isn't reading, by channel, each with the time at which it times out.
     pub(super) user_timeouts: BTreeMap<Channel, (u64, Rc<Socket>)>,
+    /// The ephemeral port that was chosen last.
     pub(super) last_port: Option<u16>,
 }
 
@@ -72,6 +75,13 @@ pub(super) enum State {
     Connected,
     /// A TCP connection has failed, or both sides have ended it.
     Gone,
+}
+
+/// How a socket ends its connection.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Closing {
+    Orderly,
+    Reset,
 }
 
 /// How a socket reaches its peer.
@@ -123,6 +133,7 @@ pub(in crate::io) struct Socket {
 }
 
 impl Network {
+    /// Whether a socket waits for clients, or is connected to another host.
     pub(in crate::io) fn is_reachable(&self) -> bool {
         let serves =
             |socket: &Rc<Socket>| socket.state.get() == State::Listening || socket.kind == Kind::Datagrams;
@@ -131,8 +142,8 @@ impl Network {
 
     pub(in crate::io) fn new(host: &HostStart, now: u64) -> Self {
         let has_fault = |name: &str| host.faults.contains(&name);
-        // The options of the previous start's lingering connections are unknown, so SO_REUSEADDR on the new socket is
-        // enough.
+        // The options of the previous start's lingering connections are unknown. Assume that they allowed reuse, so
+        // that SO_REUSEADDR on the new socket is enough.
         let earlier_use = PortUse {
             ip: std::net::Ipv4Addr::UNSPECIFIED.into(),
             only_ipv6: false,
@@ -149,7 +160,9 @@ impl Network {
             lingering: host
                 .lingering
                 .iter()
-                .map(|it| ((it.port, earlier_use), now + it.left * 1_000))
+                .map(|lingering| {
+                    ((lingering.port, earlier_use), now + lingering.left * NANOSECONDS_PER_MICROSECOND)
+                })
                 .collect(),
             ..Self::default()
         }
@@ -224,6 +237,7 @@ impl Socket {
         }
     }
 
+    /// The simulator's number for the connection, if the peer is on another host.
     pub(super) fn stream(&self) -> Option<u64> {
         match *self.link.borrow() {
             Link::Remote(stream) => Some(stream),

@@ -3,7 +3,7 @@
 use super::address::Family;
 use super::inbox::{Envelope, Receipt};
 use super::options::{IDLE_SECONDS, KEEPS_ALIVE, PROBE_COUNT, PROBE_SECONDS, SEND_BUFFER, USER_TIMEOUT};
-use super::socket::{Kind, Link, Socket, State};
+use super::socket::{Closing, Kind, Link, Socket, State};
 use crate::io::buffers::Buffers;
 use crate::io::errors::require;
 use crate::io::files::mappings::report_mapped_writes;
@@ -19,6 +19,11 @@ const SHORT_WRITE: usize = 32 << 10;
 /// How many bytes a TCP connection buffers with Linux's default settings, if the peer doesn't read.
 const TCP_BUFFERS: usize = 3_840 << 10;
 
+/// How many of the bytes that were read from another host are collected before they are reported.
+fn report_threshold(window: usize) -> usize {
+    window / 4
+}
+
 impl Socket {
     /// How many bytes this socket has sent that the peer hasn't read.
     pub(super) fn unread_by_peer(&self) -> usize {
@@ -29,15 +34,15 @@ impl Socket {
     /// tunes.
     fn capacity(&self, kernel: &Kernel) -> usize {
         let window = kernel.io.network.window;
-        // A TCP peer has a buffer too. It must hold more than a quarter of the window, because reads are reported only
-        // then.
+        // A TCP peer has a buffer too. It must hold more than `report_threshold`, or its reads would never be
+        // reported.
         let peer_buffer = if self.is_tcp() { window / 2 } else { 0 };
-        let chosen = self.options.borrow().numbers.get(&SEND_BUFFER).copied();
-        let is_large = self.is_tcp()
+        let chosen_size = self.options.borrow().numbers.get(&SEND_BUFFER).copied();
+        let has_default_buffers = self.is_tcp()
             && kernel.boot.has(HostFault::RealMachine)
             && !kernel.boot.has(HostFault::SmallBuffers);
-        let most = if is_large { TCP_BUFFERS } else { window };
-        chosen.map_or(most, |size| most.min(size as usize + peer_buffer))
+        let most = if has_default_buffers { TCP_BUFFERS } else { window };
+        chosen_size.map_or(most, |size| most.min(size as usize + peer_buffer))
     }
 
     /// How many more bytes it may send.
@@ -53,7 +58,9 @@ impl Socket {
     ) -> Result<Receipt> {
         let state = self.state.get();
         if self.inbox.borrow().is_empty() {
-            if !(self.is_tcp() && self.peer_has_ended.get()) {
+            // Once a TCP peer has finished sending, a read returns the end of the stream and not a later error.
+            let is_at_end = self.is_tcp() && self.peer_has_ended.get();
+            if !is_at_end {
                 self.check_error()?;
             }
             if matches!(state, State::Unconnected | State::Listening) {
@@ -64,14 +71,14 @@ impl Socket {
             return Ok(Receipt::default());
         }
         let mut inbox = self.inbox.borrow_mut();
-        let before = inbox.unread();
+        let unread_before = inbox.unread();
         let receipt = match self.kind {
             Kind::Stream => inbox.read_stream(kernel, buffers, peeks),
             _ => inbox.read_message(kernel, buffers, peeks),
         };
-        let count = before - inbox.unread();
+        let count = unread_before - inbox.unread();
         drop(inbox);
-        self.confirm(kernel, count, before);
+        self.confirm(kernel, count, unread_before);
         receipt
     }
 
@@ -80,12 +87,15 @@ impl Socket {
         let window = kernel.io.network.window;
         if let Some(stream) = self.stream() {
             self.unreported.update(|unreported| unreported + count);
-            if window / 4 <= self.unreported.get() {
+            if report_threshold(window) <= self.unreported.get() {
                 kernel.output.call(&Call::Consume { stream, bytes: self.unreported.take() as u64 });
             }
-        } else if let Some(peer) = self.local_peer().filter(|_| count > 0) {
+        } else if count > 0
+            && let Some(peer) = self.local_peer()
+        {
             peer.on_read_by_peer(kernel);
-            if peer.capacity(kernel) <= unread_before {
+            let was_full = peer.capacity(kernel) <= unread_before;
+            if was_full {
                 peer.queue.wake(kernel, WRITABLE);
             }
         }
@@ -120,17 +130,19 @@ impl Socket {
             kernel.note_fault_effect(HostFault::SmallBuffers);
         }
         require(room > 0, Errno::AGAIN)?;
-        let is_cut =
+        let is_short_write =
             self.is_tcp() && kernel.io.network.faults.short_write && SHORT_WRITE < room.min(buffers.left());
-        let most = if is_cut {
+        let most = if is_short_write {
             SHORT_WRITE
         } else if self.kind == Kind::Stream {
             room
         } else {
+            // A packet is never split.
             usize::MAX
         };
         let bytes = buffers.take(kernel, most)?;
-        if is_cut {
+        if is_short_write {
+            // There is still room, so no read by the peer would announce that the socket is writable.
             self.queue.wake(kernel, WRITABLE);
         }
         if let Some(stream) = self.stream() {
@@ -151,17 +163,19 @@ impl Socket {
     /// Reports the keep-alive options and `TCP_USER_TIMEOUT` to the simulator.
     pub(super) fn report_timeouts(&self, kernel: &mut Kernel) {
         let Some(stream) = self.stream() else { return };
-        let microseconds = |option| self.option(option) as u64 * 1_000_000;
-        let keep_alive = if self.has_option(KEEPS_ALIVE) { microseconds(IDLE_SECONDS) } else { 0 };
+        // The simulator takes microseconds, and 0 turns a timeout off.
+        let from_seconds = |option| self.option(option) as u64 * 1_000_000;
+        let from_milliseconds = |option| self.option(option) as u64 * 1_000;
+        let keep_alive = if self.has_option(KEEPS_ALIVE) { from_seconds(IDLE_SECONDS) } else { 0 };
         if keep_alive > 0 && kernel.io.network.faults.keep_alive_probes {
-            let interval = microseconds(PROBE_SECONDS);
+            let interval = from_seconds(PROBE_SECONDS);
             let count = self.option(PROBE_COUNT) as u32;
             kernel.output.call(&Call::SetProbes { stream, interval, count });
         }
         kernel.output.call(&Call::SetTimeouts {
             stream,
             keep_alive,
-            user_timeout: microseconds(USER_TIMEOUT) / 1_000,
+            user_timeout: from_milliseconds(USER_TIMEOUT),
         });
     }
 
@@ -169,7 +183,7 @@ impl Socket {
     pub(super) fn on_ended(&self, kernel: &mut Kernel) {
         self.peer_has_ended.set(true);
         self.receives_no_more.set(true);
-        self.note_end_of_both(kernel);
+        self.on_direction_ended(kernel);
     }
 
     /// Ends a TCP connection with an error.
@@ -187,7 +201,8 @@ impl Socket {
         self.set_error(kernel, if was_closed_by_peer { Errno::PIPE } else { error });
     }
 
-    fn note_end_of_both(&self, kernel: &mut Kernel) {
+    /// Wakes the waiters after one direction has ended. A TCP connection is gone once both have.
+    fn on_direction_ended(&self, kernel: &mut Kernel) {
         if self.is_tcp() && self.peer_has_ended.get() && self.sends_no_more.get() {
             self.state.set(State::Gone);
         }
@@ -195,15 +210,18 @@ impl Socket {
     }
 
     pub(super) fn shut_down(&self, kernel: &mut Kernel, receiving: bool, sending: bool) {
-        let peer = self.local_peer().filter(|_| self.has_connections());
+        let peer = if self.has_connections() { self.local_peer() } else { None };
         if receiving {
             self.receives_no_more.set(true);
-            if let Some(peer) = peer.as_ref().filter(|_| self.family == Family::Unix) {
+            if self.family == Family::Unix
+                && let Some(peer) = &peer
+            {
                 peer.sends_no_more.set(true);
                 peer.queue.wake(kernel, ANY_CHANGE);
             }
         }
-        if sending && !self.sends_no_more.replace(true) {
+        if sending && !self.sends_no_more.get() {
+            self.sends_no_more.set(true);
             self.has_ended_first.set(self.is_tcp() && !self.peer_has_ended.get());
             if let Some(stream) = self.stream() {
                 kernel.output.call(&Call::Shutdown { stream });
@@ -211,13 +229,13 @@ impl Socket {
                 peer.on_ended(kernel);
             }
         }
-        self.note_end_of_both(kernel);
+        self.on_direction_ended(kernel);
     }
 
     /// Closes the connection, if there is one. As on Linux, unread data turns the close into a reset.
-    pub(super) fn disconnect(&self, kernel: &mut Kernel, resets: bool) {
+    pub(super) fn disconnect(&self, kernel: &mut Kernel, closing: Closing) {
         self.stop_user_timeout(kernel);
-        let resets = resets || !self.inbox.borrow().is_empty();
+        let resets = closing == Closing::Reset || !self.inbox.borrow().is_empty();
         if resets {
             self.has_ended_first.set(false);
         } else if self.is_tcp() && self.state.get() == State::Connected && !self.peer_has_ended.get() {
@@ -230,13 +248,12 @@ impl Socket {
         }
         let Some(peer) = peer else { return };
         peer.link.take();
-        match (self.is_tcp(), resets) {
-            (true, true) => return peer.fail(kernel, Errno::CONNRESET),
-            (true, false) => {}
-            (false, _) => {
-                peer.sends_no_more.set(true);
-                peer.error.set(resets.then_some(Errno::CONNRESET));
-            }
+        if !self.is_tcp() {
+            // Unlike a TCP peer, a Unix one knows at once that it can't send any more.
+            peer.sends_no_more.set(true);
+            peer.error.set(resets.then_some(Errno::CONNRESET));
+        } else if resets {
+            return peer.fail(kernel, Errno::CONNRESET);
         }
         peer.on_ended(kernel);
     }

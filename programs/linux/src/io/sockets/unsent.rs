@@ -4,7 +4,7 @@
 //! A simulated stream really delivers all bytes at once. The ones that exceed the peer's buffer count as unsent.
 
 use super::options::USER_TIMEOUT;
-use super::socket::{Socket, State};
+use super::socket::{Closing, Socket, State};
 use crate::kernel::Kernel;
 use crate::outcome::{Errno, Result, Wait};
 use crate::process::scheduler::{Alarm, Channel};
@@ -82,10 +82,10 @@ pub(crate) fn on_alarm(kernel: &mut Kernel, channel: Channel) {
     let (due, socket) =
         kernel.io.network.user_timeouts.remove(&channel).expect("an alarm ends with its entry");
     if due + FIRST_PROBE < kernel.clock.now() {
-        // The host was paused, and may not have heard yet that the peer has read.
+        // The alarm is late, so the host was paused. Start over, because it may not have heard yet that the peer has read.
         socket.start_user_timeout(kernel);
     } else if 0 < socket.unsent_bytes() {
-        socket.disconnect(kernel, true);
+        socket.disconnect(kernel, Closing::Reset);
         socket.fail(kernel, Errno::TIMEDOUT);
     }
 }
