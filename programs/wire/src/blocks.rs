@@ -138,6 +138,11 @@ pub fn dependencies_file(folder: &Path) -> PathBuf {
 
 /// Strips the block reports from an output, leaving the part that depends only on the host's inputs.
 pub fn without_blocks(output: &str) -> &str {
-    let rest = output.strip_prefix(START_OF_OUTPUT).and_then(|rest| rest.get(rest.find("\"deadline\":")?..));
-    rest.unwrap_or_else(|| output.strip_prefix('{').unwrap_or(output))
+    if let Some(reports_and_rest) = output.strip_prefix(START_OF_OUTPUT)
+        && let Some(end) = reports_and_rest.find("\"deadline\":")
+    {
+        return &reports_and_rest[end..];
+    }
+    // Drop the opening brace here too, so that both forms of an output compare equal.
+    output.strip_prefix('{').unwrap_or(output)
 }

@@ -12,10 +12,11 @@ use std::path::{Component, Path, PathBuf};
 use std::sync::LazyLock;
 use std::time::UNIX_EPOCH;
 
-/// The simulator saves failures there, which must not change the runs after them.
+/// The folder in which the simulator saves failures. Listings omit it, so that a failure doesn't change later runs.
 const UNLISTED: &str = "seaworthy.out";
 
-/// With `seaworthy sweep >sweep.log`, that file would grow between a run and its repetition.
+/// The files that receive Seaworthy's output, as in `seaworthy sweep >sweep.log`. Listings omit them, because they grow
+/// between a run and its repetition.
 static REDIRECTED_OUTPUT: LazyLock<Vec<PathBuf>> = LazyLock::new(redirected_output);
 
 /// An item of the field `lookups` of an output.
@@ -114,7 +115,8 @@ fn redirected_output() -> Vec<PathBuf> {
 
 /// The absolute form of a path. `folder` has no links, so each `..` at the start of the path removes one of its names.
 pub fn real_path(folder: &Path, path: &Path) -> PathBuf {
-    let (mut real, mut parts) = (folder.to_owned(), path.components().peekable());
+    let mut real = folder.to_owned();
+    let mut parts = path.components().peekable();
     parts.next_if_eq(&Component::CurDir);
     while parts.next_if_eq(&Component::ParentDir).is_some() {
         real.pop();
@@ -123,14 +125,20 @@ pub fn real_path(folder: &Path, path: &Path) -> PathBuf {
     real
 }
 
+/// The modification time of a Python source, if a file in its `__pycache__` records that same time.
 fn time_in_bytecode(path: &Path, real: &Metadata) -> Option<u32> {
+    const MINOR_VERSIONS: std::ops::Range<u32> = 8..20;
+    /// Where the header of a `.pyc` file has the time of its source.
+    const TIME_OFFSET: usize = 8;
     let stem = path.file_name()?.to_str()?.strip_suffix(".py")?;
     let time = real.modified().ok()?.duration_since(UNIX_EPOCH).ok()?.as_secs() as u32;
     let cache = path.with_file_name("__pycache__");
     let records_time = |minor: u32| {
-        let mut header = [0; 12];
+        let mut header = [0; TIME_OFFSET + size_of::<u32>()];
         let file = File::open(cache.join(format!("{stem}.cpython-3{minor}.pyc")));
-        file.and_then(|mut file| file.read_exact(&mut header)).is_ok() && header[8..] == time.to_le_bytes()
+        file.and_then(|mut file| file.read_exact(&mut header)).is_ok()
+            && header[TIME_OFFSET..] == time.to_le_bytes()
     };
-    (cache.is_dir() && (8..20).any(records_time)).then_some(time)
+    let is_recorded = cache.is_dir() && MINOR_VERSIONS.into_iter().any(records_time);
+    is_recorded.then_some(time)
 }

@@ -92,9 +92,9 @@ pub enum Observed {
     Dumped { core: PathBuf, program: PathBuf },
     /// Says why a [`Halt`] could not serve its purpose.
     Error(String),
-    /// The command wrote to its stderr.
-    Stdout(#[serde(with = "base64_text")] Vec<u8>),
     /// The command wrote to its stdout.
+    Stdout(#[serde(with = "base64_text")] Vec<u8>),
+    /// The command wrote to its stderr.
     Stderr(#[serde(with = "base64_text")] Vec<u8>),
     /// The command's need for input has changed.
     Needs(InputNeed),

@@ -193,7 +193,7 @@ impl Container {
         let declared = self.unpacked.iter().filter_map(|image| image.config.volumes.as_ref()).flatten();
         let is_covered = |path: &PathBuf| {
             ["/dev", "/proc", "/sys"].iter().any(|top| path.starts_with(top))
-                || self.mounts.iter().flatten().any(|it| Path::new(&it.target) == path)
+                || self.mounts.iter().flatten().any(|mount| Path::new(&mount.target) == path)
         };
         declared.map(|(path, _)| Path::new("/").join(path)).filter(|path| !is_covered(path)).collect()
     }

@@ -3,6 +3,8 @@
 /// Each unit is 1,024 times the one before it.
 const UNITS: [&str; 5] = ["B", "KiB", "MiB", "GiB", "TiB"];
 
+const BITS_PER_UNIT: usize = 10;
+
 /// The smallest `memory_limit`. A lower one is almost certainly a number whose unit was forgotten.
 pub const LIMIT_MIN: u64 = 1 << 20;
 
@@ -11,21 +13,23 @@ pub fn parse(text: &str) -> Option<u64> {
     let (number, unit) =
         text.split_at(text.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(text.len()));
     let unit = unit.trim_start();
+    // `MiB` may also be written as `MB` or `M`.
     let is_named = |name: &&str| {
         [*name, &name.replace('i', ""), &name[..1]].iter().any(|form| form.eq_ignore_ascii_case(unit))
     };
     let power = if unit.is_empty() { 0 } else { UNITS.iter().position(is_named)? };
     let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
     let digits = [whole, fraction].concat().parse::<u64>().ok()?;
-    let bytes = (u128::from(digits) << (10 * power)) / 10_u128.checked_pow(fraction.len() as u32)?;
+    let bytes =
+        (u128::from(digits) << (BITS_PER_UNIT * power)) / 10_u128.checked_pow(fraction.len() as u32)?;
     // A larger number would not survive JSON.
     (bytes < 1 << 53).then_some(bytes as u64)
 }
 
 /// Formats a size with the largest unit that gives a whole number.
 pub fn text(bytes: u64) -> String {
-    let power = (bytes.trailing_zeros() as usize / 10).min(UNITS.len() - 1);
-    format!("{}{}", bytes >> (10 * power), UNITS[power])
+    let power = (bytes.trailing_zeros() as usize / BITS_PER_UNIT).min(UNITS.len() - 1);
+    format!("{}{}", bytes >> (BITS_PER_UNIT * power), UNITS[power])
 }
 
 #[cfg(test)]

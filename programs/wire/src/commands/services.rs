@@ -137,19 +137,29 @@ impl Service {
 
     /// The role's restart policy, or `None` if the top level decides.
     pub fn restart_policy(&self) -> Option<RestartPolicy> {
-        self.restart.or((self.supervised == Some(true)).then_some(RestartPolicy::Always))
+        match self.restart {
+            None if self.supervised == Some(true) => Some(RestartPolicy::Always),
+            policy => policy,
+        }
     }
 }
 
 impl Commands {
     /// The role of the host with this number; `None` for a client, for the operator, and in a file without roles.
     pub fn role_of_host(&self, host: u64) -> Option<&Role> {
-        let mut last = 0;
-        let role = self.roles.iter().find(|role| {
-            last = role.count.map_or(host, |count| last + count);
-            host <= last
-        });
-        role.filter(|_| host < HostId::OPERATOR.number())
+        if HostId::OPERATOR.number() <= host {
+            return None;
+        }
+        let mut last_host = 0;
+        for role in &self.roles {
+            // A role without a count gets all remaining nodes.
+            let Some(count) = role.count else { return Some(role) };
+            last_host += count;
+            if host <= last_host {
+                return Some(role);
+            }
+        }
+        None
     }
 
     /// The command that checks whether a node is ready. The top-level one does not apply to a job.
@@ -175,8 +185,11 @@ impl Commands {
             let mounts = role.container.mounts.iter().flatten();
             mounts.filter(|mount| !mount.per_node).filter_map(|mount| mount.volume.as_deref())
         }
-        let users = |name: &str| self.roles.iter().filter(|it| volumes(it).any(|own| own == name)).count();
-        volumes(role).filter(|name| role.count != Some(1) || 1 < users(name)).collect()
+        let roles_mounting = |name: &str| {
+            self.roles.iter().filter(|other| volumes(other).any(|volume| volume == name)).count()
+        };
+        let has_one_node = role.count == Some(1);
+        volumes(role).filter(|name| !has_one_node || 1 < roles_mounting(name)).collect()
     }
 
     /// Whether the file describes an application, meaning that every role is a service with its own number of nodes.

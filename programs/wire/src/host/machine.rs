@@ -10,8 +10,12 @@ use std::net::Ipv4Addr;
 
 /// The address of the host with this number: `10.0.0.N` for a node, and `10.0.1.N` for a client.
 pub fn address_of(host: u64) -> Ipv4Addr {
-    let index = host.checked_sub(HostId::OPERATOR.number()).map_or(host, |client| 256 + client);
-    Ipv4Addr::from_bits(0x0a00_0000 + index as u32)
+    const NODES: Ipv4Addr = Ipv4Addr::new(10, 0, 0, 0);
+    const CLIENTS: Ipv4Addr = Ipv4Addr::new(10, 0, 1, 0);
+    match host.checked_sub(HostId::OPERATOR.number()) {
+        Some(client) => Ipv4Addr::from_bits(CLIENTS.to_bits() + client as u32),
+        None => Ipv4Addr::from_bits(NODES.to_bits() + host as u32),
+    }
 }
 
 /// The address of a host that has not chosen one. If another host has taken its usual address, it moves to 10.1.x.x,

@@ -19,6 +19,7 @@ pub(super) fn take_statement(rest: &mut &str) -> Result<(String, Vec<Template>),
     let mut text = String::new();
     let mut parameters = Vec::new();
     while !rest.is_empty() && !rest.starts_with(';') {
+        // What comes next: a character, a variable, or the content of a string with variables.
         let mut piece = Template::default();
         let mut cast = None;
         if take_comment(rest)? {
@@ -37,9 +38,10 @@ pub(super) fn take_statement(rest: &mut &str) -> Result<(String, Vec<Template>),
             }
             piece = Template::parse(&content.replace("''", "'"))?;
             // A type name before the string moves out of the text, to become a cast of the parameter.
-            cast = before_type(&text).map(str::len).map(|length| text.split_off(length));
-        } else if rest.strip_prefix('$').is_some_and(|it| it.starts_with(|next: char| next.is_ascii_digit()))
-        {
+            if let Some(type_start) = before_type(&text).map(str::len) {
+                cast = Some(text.split_off(type_start));
+            }
+        } else if starts_with_numbered_parameter(rest) {
             return Err("a parameter has a name, and no number".into());
         } else {
             *rest = piece.take(rest)?;
@@ -59,6 +61,10 @@ pub(super) fn take_statement(rest: &mut &str) -> Result<(String, Vec<Template>),
     Ok((text, parameters))
 }
 
+fn starts_with_numbered_parameter(text: &str) -> bool {
+    matches!(text.as_bytes(), [b'$', b'0'..=b'9', ..])
+}
+
 /// Consumes a leading comment, and returns whether there was one. Block comments may be nested.
 fn take_comment(rest: &mut &str) -> Result<bool, String> {
     if rest.starts_with("--") {
@@ -69,12 +75,18 @@ fn take_comment(rest: &mut &str) -> Result<bool, String> {
     let mut depth = 1;
     let mut length = 0;
     while 0 < depth {
-        (depth, length) = match &content.as_bytes()[length..] {
+        match &content.as_bytes()[length..] {
             [] => return Err("a /* is not closed".into()),
-            [b'/', b'*', ..] => (depth + 1, length + 2),
-            [b'*', b'/', ..] => (depth - 1, length + 2),
-            _ => (depth, length + 1),
-        };
+            [b'/', b'*', ..] => {
+                depth += 1;
+                length += 2;
+            }
+            [b'*', b'/', ..] => {
+                depth -= 1;
+                length += 2;
+            }
+            _ => length += 1,
+        }
     }
     *rest = &content[length..];
     Ok(true)
@@ -86,10 +98,10 @@ fn opening_quote<'a>(text: &'a str, before: &str) -> Option<&'a str> {
     let Some(tagged) = text.strip_prefix('$') else {
         return text.starts_with(['\'', '"']).then(|| &text[..1]);
     };
-    // A dollar sign inside an identifier does not open a quote.
-    if before.ends_with(is_identifier_char)
-        || tagged.starts_with(|it: char| it.is_ascii_uppercase() || it.is_ascii_digit())
-    {
+    let is_inside_identifier = before.ends_with(is_identifier_char);
+    let is_variable_or_parameter =
+        tagged.starts_with(|next: char| next.is_ascii_uppercase() || next.is_ascii_digit());
+    if is_inside_identifier || is_variable_or_parameter {
         return None;
     }
     let rest = tagged.trim_start_matches(is_identifier_char).strip_prefix('$')?;
@@ -118,19 +130,22 @@ fn take_quoted<'a>(rest: &mut &'a str, quote: &str, is_extended: bool) -> Result
 fn before_type(text: &str) -> Option<&str> {
     let mut zones = ["with time zone", "without time zone"].into_iter();
     let text = zones.find_map(|zone| strip_last_words(text, zone)).unwrap_or(text).trim_end();
-    let is_precision_char = |it: char| it.is_ascii_digit() || it == ',' || it.is_whitespace();
-    let before_precision =
-        text.strip_suffix(')').and_then(|it| it.trim_end_matches(is_precision_char).strip_suffix('('));
-    let before =
-        TYPES.split(',').find_map(|name| strip_last_words(before_precision.unwrap_or(text), name))?;
+    let text = strip_precision(text).unwrap_or(text);
+    let before = TYPES.split(',').find_map(|name| strip_last_words(text, name))?;
     Some(strip_last_word(before, "pg_catalog.").unwrap_or(before))
+}
+
+/// Strips a precision such as `(3)` or `(10, 2)` from the end of `text`.
+fn strip_precision(text: &str) -> Option<&str> {
+    let is_precision_char = |next: char| next.is_ascii_digit() || next == ',' || next.is_whitespace();
+    text.strip_suffix(')')?.trim_end_matches(is_precision_char).strip_suffix('(')
 }
 
 /// Writes parameter `number` as a cast to the type `name`, because only a string literal may follow a type name
 /// directly.
 fn cast_parameter(number: usize, name: &str, rest: &str) -> Result<String, String> {
-    let next_word = rest.trim_start().split(|it| !is_identifier_char(it)).next().unwrap_or_default();
-    // A cast would read a bare number as seconds, and then round it to the unit.
+    let next_word = rest.trim_start().split(|next| !is_identifier_char(next)).next().unwrap_or_default();
+    // Reject a unit after an interval, because a cast would read a bare number as seconds, and then round it to the unit.
     if name.eq_ignore_ascii_case("interval")
         && INTERVAL_UNITS.iter().any(|unit| unit.eq_ignore_ascii_case(next_word))
     {

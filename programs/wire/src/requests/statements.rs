@@ -79,16 +79,17 @@ impl Message {
 
     /// Parses the message's first text. An HTTP request also gets the first body and all headers.
     pub fn statements(&self, connection: &Connection) -> Result<Vec<Statement>, SyntaxError> {
-        let at = |key| move |message| SyntaxError { key, message };
+        let error_in = |key| move |message| SyntaxError { key, message };
         let Some((protocol, text)) = self.texts().next() else { return Ok(Vec::new()) };
-        let mut statements = protocol.statements(text).map_err(at(protocol.key()))?;
+        let mut statements = protocol.statements(text).map_err(error_in(protocol.key()))?;
         if let [Statement::Http(request)] = &mut statements[..] {
             for (name, value) in connection.headers.iter().chain(&self.headers) {
+                // A later header replaces an earlier one, so the message overrides the connection.
                 request.headers.retain(|(earlier, _)| !earlier.eq_ignore_ascii_case(name));
-                request.headers.push((name.clone(), Template::parse(value).map_err(at("headers"))?));
+                request.headers.push((name.clone(), Template::parse(value).map_err(error_in("headers"))?));
             }
             if let Some((body, text)) = self.bodies().next() {
-                request.body = Some((body, Template::parse(text).map_err(at(body.key()))?));
+                request.body = Some((body, Template::parse(text).map_err(error_in(body.key()))?));
             }
         }
         Ok(statements)
@@ -111,9 +112,9 @@ impl Protocol {
         let mut statements = Vec::new();
         while !rest.is_empty() {
             statements.extend(match self {
-                Self::Http => Some(http(std::mem::take(&mut rest))?),
-                Self::Redis => redis(&mut rest)?,
-                Self::Postgresql => sql(&mut rest)?,
+                Self::Http => Some(parse_http(std::mem::take(&mut rest))?),
+                Self::Redis => take_redis_command(&mut rest)?,
+                Self::Postgresql => take_sql_statement(&mut rest)?,
             });
             rest = rest.strip_prefix(';').unwrap_or(rest).trim_start();
         }
@@ -132,9 +133,11 @@ impl Body {
     }
 }
 
-fn http(text: &str) -> Result<Statement, String> {
-    let (method, path) =
-        text.split_once(' ').map_or(("", text), |(method, path)| (method, path.trim_start()));
+fn parse_http(text: &str) -> Result<Statement, String> {
+    let (method, path) = match text.split_once(' ') {
+        Some((method, path)) => (method, path.trim_start()),
+        None => ("", text),
+    };
     let mistake = if path.starts_with("https:") {
         "requests do not support TLS, so this needs a command or a `client`"
     } else if method.is_empty() || !method.bytes().all(|byte| byte.is_ascii_uppercase()) {
@@ -157,7 +160,7 @@ fn http(text: &str) -> Result<Statement, String> {
 
 /// Consumes one Redis command, up to a semicolon or a line break. Inside single or double quotes, separators and spaces
 /// are part of the word.
-fn redis(rest: &mut &str) -> Result<Option<Statement>, String> {
+fn take_redis_command(rest: &mut &str) -> Result<Option<Statement>, String> {
     let mut words = Vec::new();
     let mut word = None::<Template>;
     let mut quote = None;
@@ -167,13 +170,19 @@ fn redis(rest: &mut &str) -> Result<Option<Statement>, String> {
             (None, ' ' | '\t' | '\r') => words.extend(word.take()),
             (None, '"' | '\'') => {
                 quote = Some(next);
+                // Even empty quotes make a word.
                 word = Some(word.unwrap_or_default());
             }
             _ if quote == Some(next) => quote = None,
             _ => {
-                let escaped =
-                    rest.strip_prefix('\\').filter(|it| quote.is_some_and(|quote| it.starts_with(quote)));
-                *rest = word.get_or_insert_default().take(escaped.unwrap_or(rest))?;
+                // Skip a backslash before the open quote, so that the quote becomes part of the word.
+                if let Some(quote) = quote
+                    && let Some(escaped) = rest.strip_prefix('\\')
+                    && escaped.starts_with(quote)
+                {
+                    *rest = escaped;
+                }
+                *rest = word.get_or_insert_default().take(rest)?;
                 continue;
             }
         }
@@ -183,15 +192,17 @@ fn redis(rest: &mut &str) -> Result<Option<Statement>, String> {
         return Err(format!("a {quote} is not closed"));
     }
     words.extend(word);
-    Ok(if is_accesses_variable(&words) {
+    Ok(if words.is_empty() {
+        None
+    } else if is_accesses_variable(&words) {
         Some(Statement::Accesses)
     } else {
-        (!words.is_empty()).then_some(Statement::Redis(words))
+        Some(Statement::Redis(words))
     })
 }
 
 /// Consumes one SQL statement. Returns `None` if it is empty.
-fn sql(rest: &mut &str) -> Result<Option<Statement>, String> {
+fn take_sql_statement(rest: &mut &str) -> Result<Option<Statement>, String> {
     let (text, parameters) = sql::take_statement(rest)?;
     Ok(match text.trim() {
         "" => None,

@@ -113,12 +113,15 @@ impl Template {
             match (part, part.value(values)) {
                 (Part::Text(text), _) => {
                     for byte in text.bytes() {
-                        is_in_string ^= byte == b'"' && !is_escaped;
+                        if byte == b'"' && !is_escaped {
+                            is_in_string = !is_in_string;
+                        }
                         is_escaped = byte == b'\\' && !is_escaped;
                     }
                     json += text;
                 }
                 (_, value) if is_in_string => {
+                    // Escape the value as a JSON string, and drop the quotes around it.
                     let quoted = Value::String(as_text(value)).to_string();
                     json += &quoted[1..quoted.len() - 1];
                 }
