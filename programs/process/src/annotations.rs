@@ -84,13 +84,13 @@ impl Annotator {
         self.fires.clear();
         self.fires
             .extend(hello.fault_points.iter().filter(|name| effects.fault_points.would_fire(name)).cloned());
-        let place = || {
-            STALL_POINTS
-                .iter()
-                .flat_map(|point| effects.fault_points.next_to_fire(point))
-                .find_map(|trigger| trigger.place.clone())
-        };
-        self.place = if self.fires.is_empty() { None } else { place() };
+        if self.fires.is_empty() {
+            self.place = None;
+            return;
+        }
+        let mut stall_triggers =
+            STALL_POINTS.iter().flat_map(|point| effects.fault_points.next_to_fire(point));
+        self.place = stall_triggers.find_map(|trigger| trigger.place.clone());
     }
 
     /// Adds the fault points that fire to the JSON object at the end of `input`.

@@ -39,7 +39,7 @@ struct SharedProcess {
     batches: u64,
     /// The lines that answered the last batch, and the byte range of each.
     outputs: String,
-    places: Vec<Range<usize>>,
+    output_ranges: Vec<Range<usize>>,
 }
 
 impl BatchedRun {
@@ -75,17 +75,18 @@ impl BatchedRun {
         let_others_run();
         // By now, every other run has had a turn to read its last output and add its next input.
         let mut process = self.process.borrow_mut();
-        if process.batches == batch {
+        let is_unsent = process.batches == batch;
+        if is_unsent {
             process.send();
         }
-        Some(read(&process.outputs[process.places.get(position)?.clone()]))
+        Some(read(&process.outputs[process.output_ranges.get(position)?.clone()]))
     }
 
     /// Makes the process forget the nodes of this run. Returns whether it has confirmed that.
     pub(super) fn reset(&self) -> bool {
         let line = self.exchange(RESET, str::to_owned);
-        line.zip(self.process.borrow().child.as_ref())
-            .is_some_and(|(line, child)| child.confirms_reset(&line))
+        let Some(line) = line else { return false };
+        self.process.borrow().child.as_ref().is_some_and(|child| child.confirms_reset(&line))
     }
 }
 
@@ -99,11 +100,12 @@ impl SharedProcess {
             input_count: 0,
             batches: 0,
             outputs: String::new(),
-            places: Vec::new(),
+            output_ranges: Vec::new(),
         }
     }
 
-    /// Adds an input to the next batch. Returns the batch's number, and the input's position in it.
+    /// Adds an input to the next batch. Returns the batch's number, and the input's position in it, or `None` if the
+    /// process has failed.
     fn add(&mut self, run: u64, input: &(impl InputLine + ?Sized)) -> Option<(u64, usize)> {
         self.child.as_ref()?;
         append_to_batch(&mut self.inputs, run, input);
@@ -113,7 +115,7 @@ impl SharedProcess {
 
     fn send(&mut self) {
         self.batches += 1;
-        self.places.clear();
+        self.output_ranges.clear();
         let outputs = self
             .child
             .as_mut()
@@ -125,7 +127,7 @@ impl SharedProcess {
         };
         let mut start = 0;
         for end in memchr::memchr_iter(b'\n', outputs.as_bytes()).chain([outputs.len()]) {
-            self.places.push(start..end);
+            self.output_ranges.push(start..end);
             start = end + 1;
         }
         self.outputs = outputs;

@@ -101,14 +101,21 @@ impl Child {
         let new = NewPipes::create().ok()?;
         let [stdin, stdout, stderr] = new.paths();
         let mut input = json!({"type": "copy", "stdin": stdin, "stdout": stdout, "stderr": stderr, "cores": own_core::allowed()});
-        let group = (!self.launches).then(Group::with_watchdog).transpose().ok()?;
+        // The copy of a launcher leads its own group. Any other copy joins a new group with a watchdog.
+        let group = if self.launches { None } else { Some(Group::with_watchdog().ok()?) };
         match &group {
             Some(group) => input["group"] = group.id().into(),
             None => input["simulator_traps"] = host_traps::are_installed().into(),
         }
         let line = self.exchange_outside_steps(&input.to_string());
-        let output = serde_json::from_str::<Value>(&line.ok()?).ok().filter(|it| it["copied"] == true)?;
-        let group = group.or_else(|| Group::led_by(output["process"].as_u64()?.try_into().ok()?))?;
+        let output = serde_json::from_str::<Value>(&line.ok()?).ok()?;
+        if output["copied"] != true {
+            return None;
+        }
+        let group = match group {
+            Some(group) => group,
+            None => Group::led_by(output["process"].as_u64()?.try_into().ok()?)?,
+        };
         let copy = Self { pipes: new.connected_to(group, self.pipes.allowance), overrun: None, ..*self };
         Some((copy, output["memory"].as_u64().unwrap_or(0)))
     }
@@ -158,6 +165,7 @@ impl Child {
             if line.trim_start().starts_with('{') || line.contains("\"protocol\":") {
                 return Some(line);
             }
+            // Read one more line, without sending anything.
             line = self.pipes.exchange(&[], 1, &mut stopwatch).ok()?;
         }
         None
@@ -185,7 +193,7 @@ impl Child {
 
     /// Sends one input, and returns its output.
     pub fn exchange(&mut self, input: &str) -> Result<String, Violation> {
-        // The host is about to start again.
+        // The host is about to start again, so this output and its first ones get the longer timeout.
         if self.launches && input == RESET {
             self.slow_outputs_left = 1 + SLOW_OUTPUTS;
         }
@@ -242,7 +250,11 @@ impl Child {
             #[allow(clippy::disallowed_methods, reason = "no run sees this time")]
             std::thread::sleep(SIGTERM_LAG);
         }
-        let stderr = status.is_some().then(|| String::from_utf8_lossy(self.pipes.stderr()).into_owned());
+        let stderr = if status.is_some() {
+            Some(String::from_utf8_lossy(self.pipes.stderr()).into_owned())
+        } else {
+            None
+        };
         let printed = stderr.as_deref().and_then(last_panic);
         let (panic, place, signature) =
             printed.map(|(text, place, signature)| (Some(text), place, signature)).unwrap_or_default();
@@ -287,8 +299,11 @@ impl Child {
             }
             _ => return None,
         };
-        let place = self.limits.and_then(|_| self.pipes.ask_for_place());
-        Some(text + &place.map_or(String::new(), |place| format!(", at {}", printable(&place, QUOTED_MAX))))
+        let is_host = self.limits.is_some();
+        if is_host && let Some(place) = self.pipes.ask_for_place() {
+            return Some(text + &format!(", at {}", printable(&place, QUOTED_MAX)));
+        }
+        Some(text)
     }
 
     /// Appends the end of stderr to a violation that happened outside a run, where no trace can show it.

@@ -28,6 +28,9 @@ use std::mem;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+/// The revision of the server protocol from which a host can be told to stop logging.
+const REVISION_THAT_STOPS_LOG: u32 = 4;
+
 /// Which process serves which node.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Placement {
@@ -144,6 +147,7 @@ impl Program {
 
 impl Connection {
     pub fn new(pool: &Arc<Pool>, hello: &Arc<Hello>, nodes: u64, placement: Placement) -> Self {
+        let can_copy_hosts = hello.server.as_ref().is_some_and(|server| server.copies == Some(true));
         Self {
             new: Program::new(pool, hello),
             old: None,
@@ -168,11 +172,7 @@ impl Connection {
             transcript: Vec::new(),
             transcribed: Version::New,
             transcript_bytes_left: 0,
-            core: hello
-                .server
-                .as_ref()
-                .filter(|server| server.copies == Some(true))
-                .and_then(|_| OwnCore::claim()),
+            core: if can_copy_hosts { OwnCore::claim() } else { None },
         }
     }
 
@@ -211,7 +211,12 @@ impl Connection {
     /// that it can later be told to stop logging.
     pub(super) fn shares_log_of(&mut self, host: NodeId) -> bool {
         self.new.cached.as_ref().is_some_and(CachedRun::is_in_shared_start)
-            && self.program_of(host).hello.server.as_ref().is_some_and(|server| Some(4) <= server.revision)
+            && self
+                .program_of(host)
+                .hello
+                .server
+                .as_ref()
+                .is_some_and(|server| Some(REVISION_THAT_STOPS_LOG) <= server.revision)
     }
 
     /// Ends the shared start. Call this before any host gets an input that depends on the run's own seed.
@@ -258,7 +263,9 @@ impl Connection {
             let Program { pool, hello, children, cached, .. } = self.program_of(host);
             match cached {
                 Some(run) => run.start_host(host, seed),
-                None => _ = children.insert(Some(host), pool.process_for_host(hello, seed)?),
+                None => {
+                    children.insert(Some(host), pool.process_for_host(hello, seed)?);
+                }
             }
         }
         self.started_hosts.insert(host, version);
@@ -285,7 +292,10 @@ impl Connection {
     }
 
     fn program_of(&mut self, host: NodeId) -> &mut Program {
-        self.old.as_mut().filter(|_| self.old_hosts.contains(&host)).unwrap_or(&mut self.new)
+        match &mut self.old {
+            Some(old) if self.old_hosts.contains(&host) => old,
+            _ => &mut self.new,
+        }
     }
 
     /// Sends an input to a node's process, and returns what `parse` makes of the input and the answering line. A
@@ -296,7 +306,10 @@ impl Connection {
         input: &(impl InputLine + ?Sized),
         mut parse: impl FnMut(&str, &str) -> Result<T, Violation>,
     ) -> Result<T, Violation> {
-        let program = self.old.as_ref().filter(|_| self.old_hosts.contains(&node)).unwrap_or(&self.new);
+        let program = match &self.old {
+            Some(old) if self.old_hosts.contains(&node) => old,
+            _ => &self.new,
+        };
         let Some(run) = &program.batched else { return self.exchange_alone(node, &input.text(), parse) };
         let read = |line: &str| {
             if let Some(log) = &mut self.log {
@@ -305,7 +318,7 @@ impl Connection {
             if internal_error_in(line).is_some() {
                 return Err(failure_in_batch());
             }
-            // Only a violation needs the text of the input.
+            // Only a violation needs the text of the input, so build it only if the first attempt fails.
             parse("", line).or_else(|_| parse(&input.text(), line))
         };
         match run.exchange(input, read) {
@@ -332,8 +345,11 @@ impl Connection {
         let key =
             matches!(self.placement, Placement::ProcessPerNode | Placement::ProcessPerStart).then_some(node);
         let is_transcribed = 0 < self.transcript_bytes_left && self.version_of(node) == self.transcribed;
-        let Program { pool, hello, children, cached, .. } =
-            self.old.as_mut().filter(|_| self.old_hosts.contains(&node)).unwrap_or(&mut self.new);
+        // `program_of` would borrow all of `self`.
+        let Program { pool, hello, children, cached, .. } = match &mut self.old {
+            Some(old) if self.old_hosts.contains(&node) => old,
+            _ => &mut self.new,
+        };
         if let Some(run) = cached {
             if !children.contains_key(&key) {
                 if let Some(step) = run.recall(node, input) {
@@ -344,7 +360,7 @@ impl Connection {
             run.begin_step(node);
         }
         if !children.contains_key(&key) {
-            // The host has failed, which ended the run.
+            // Under an inspector, inputs go on after a host has failed and ended the run. They get an empty output.
             if inspection::current().is_some_and(|inspector| inspector.has_left_run()) {
                 return parse(input, r#"{"deadline":null}"#);
             }
@@ -352,7 +368,7 @@ impl Connection {
             children.insert(key, if is_new { pool.start_child()? } else { pool.take()? });
         }
         let child = children.get_mut(&key).expect("it was inserted");
-        // An inspector may start a debugger at any step.
+        // The traps stay off under an inspector, which may start a debugger at any step.
         if self.core.is_some() && child.launches && inspection::current().is_none() {
             host_traps::turn_on();
         }

@@ -61,7 +61,7 @@ pub struct Hello {
     unsupported_faults: Vec<FaultKind>,
     /// The properties or rules that the system doesn't promise, such as `"monotonicity.vote"`.
     #[serde(default, deserialize_with = "properties_and_rules")]
-    unchecked: (Vec<Property>, Vec<String>),
+    unchecked: Unchecked,
     /// Set it to `false` to begin every run of a Raft with empty disks. You need this if a term and a log are usable only
     /// together with an `other` record, which Seaworthy cannot prepare.
     initial_logs: Option<bool>,
@@ -98,6 +98,13 @@ pub struct Hello {
     pub promises: Option<Promises>,
     #[serde(skip)]
     pub declaration: Option<Declaration>,
+}
+
+/// The names in the field `unchecked`, sorted into whole properties and single rules.
+#[derive(Debug, Default)]
+struct Unchecked {
+    properties: Vec<Property>,
+    rules: Vec<String>,
 }
 
 /// An optional part of the protocol.
@@ -155,8 +162,10 @@ impl Hello {
         let mut hello = Self { line: line.to_owned(), ..parse(line).map_err(&unreadable)? };
         let has_workloads = hello.server.as_ref().is_some_and(|server| !server.workloads.is_empty());
         let is_raft = hello.guarantee.is_none() && hello.clients != Some(false) && !has_workloads;
-        hello.promises = (!is_raft).then(|| parse(line)).transpose().map_err(&unreadable)?;
-        let rules = hello.unchecked.1.iter().map(String::as_str);
+        if !is_raft {
+            hello.promises = Some(parse(line).map_err(&unreadable)?);
+        }
+        let rules = hello.unchecked.rules.iter().map(String::as_str);
         let design = parse::<DesignJson>(line).map_err(&unreadable)?;
         hello.design = rules.fold(design.into(), Design::without_rule).into();
         if let Some(server) = &hello.server {
@@ -170,11 +179,12 @@ impl Hello {
             let ruled_out = hello.unsupported_faults.iter().chain(inapplicable).map(|kind| kind.name());
             hello.design.server = Some(ruled_out.fold(server.design(), ServerDesign::without_fault).into());
         }
-        for (feature, same) in
+        // A feature that is always on needn't be listed in `features` as well.
+        for (feature, process_feature) in
             [(Feature::PreVote, ProcessFeature::PreVote), (Feature::CheckQuorum, ProcessFeature::CheckQuorum)]
         {
             if hello.design.always_on.contains(&feature) {
-                hello.features.push(same);
+                hello.features.push(process_feature);
             }
         }
         hello.validate()?;
@@ -207,11 +217,6 @@ impl Hello {
 
     /// Checks the constraints that the fields' types cannot express.
     fn validate(&self) -> Result<(), InvalidField> {
-        let are_names = |names: &[String]| {
-            let is_new =
-                |(position, name): (usize, &String)| is_name(name) && !names[..position].contains(name);
-            names.len() <= NAMES_MAX && names.iter().enumerate().all(is_new)
-        };
         let server = self.design.server.as_ref();
         let properties = self.properties.iter();
         let lists = [
@@ -221,30 +226,35 @@ impl Hello {
             ("operator_commands", server.map_or(&[], |server| &server.operator_commands)),
             ("assertions", server.map_or(&[], |server| &server.assertions)),
         ];
-        let (field, message) = if self.protocol != VERSION {
-            (
-                "protocol",
-                format!("`protocol` is {}, but this simulator speaks version {VERSION}", self.protocol),
-            )
-        } else if !self.bugs.iter().chain([&self.name]).all(|name| is_name(name)) {
+        if self.protocol != VERSION {
+            let message =
+                format!("`protocol` is {}, but this simulator speaks version {VERSION}", self.protocol);
+            return Err(InvalidField { field: "protocol", message });
+        }
+        if !self.bugs.iter().chain([&self.name]).all(|name| is_name(name)) {
             let field = if is_name(&self.name) { "bugs" } else { "name" };
-            (field, "`name` and each of `bugs` must be one line of 1 to 100 bytes".into())
-        } else if let Some((field, _)) = lists.iter().find(|(_, names)| !are_names(names)) {
-            (
-                *field,
-                format!(
+            return Err(InvalidField::new(
+                field,
+                "`name` and each of `bugs` must be one line of 1 to 100 bytes",
+            ));
+        }
+        for (field, names) in lists {
+            if !is_list_of_names(names) {
+                let message = format!(
                     "`{field}` can list up to {NAMES_MAX} different names, each one line of 1 to 100 bytes"
-                ),
-            )
-        } else if !(1..=MAX_NODES).contains(&self.min_voters()) {
-            ("min_voters", format!("`min_voters` must be from 1 to {MAX_NODES}"))
-        } else if self.has(ProcessFeature::FollowerReads) && !self.has(ProcessFeature::Reads) {
-            ("features", "the feature `follower_reads` needs `reads`".into())
-        } else {
-            let checked = self.unchecked.0.iter().copied().try_for_each(can_be_unchecked);
-            return checked.map_err(InvalidField::named("unchecked"));
-        };
-        Err(InvalidField { field, message })
+                );
+                return Err(InvalidField { field, message });
+            }
+        }
+        if !(1..=MAX_NODES).contains(&self.min_voters()) {
+            let message = format!("`min_voters` must be from 1 to {MAX_NODES}");
+            return Err(InvalidField { field: "min_voters", message });
+        }
+        if self.has(ProcessFeature::FollowerReads) && !self.has(ProcessFeature::Reads) {
+            return Err(InvalidField::new("features", "the feature `follower_reads` needs `reads`"));
+        }
+        let checked = self.unchecked.properties.iter().copied().try_for_each(can_be_unchecked);
+        checked.map_err(InvalidField::named("unchecked"))
     }
 
     fn validate_promises(&self, promises: &Promises) -> Result<(), InvalidField> {
@@ -293,7 +303,7 @@ impl Hello {
             ProcessFeature::MinorityDown => Some(Feature::MinorityDown),
             ProcessFeature::Persisted | ProcessFeature::Reads => None,
         });
-        let mut unchecked = self.unchecked.0.clone();
+        let mut unchecked = self.unchecked.properties.clone();
         unchecked.extend(self.unavailable().iter().map(|(property, _)| property));
         let (shows, implied): (_, &[_]) = match self.promises {
             Some(_) => (Shows::Answers, &[]),
@@ -311,6 +321,12 @@ impl Hello {
             unchecked: unchecked.leak(),
         }
     }
+}
+
+/// Whether the names are valid, distinct, and not too many.
+fn is_list_of_names(names: &[String]) -> bool {
+    let is_new_name = |(position, name): (usize, &String)| is_name(name) && !names[..position].contains(name);
+    names.len() <= NAMES_MAX && names.iter().enumerate().all(is_new_name)
 }
 
 /// Checks that `unchecked` may list this name of a property or a rule.
@@ -339,9 +355,7 @@ fn faults<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<FaultKind>, 
     or_default::<_, Vec<String>>(deserializer)?.iter().map(find).collect()
 }
 
-fn properties_and_rules<'de, D: Deserializer<'de>>(
-    deserializer: D,
-) -> Result<(Vec<Property>, Vec<String>), D::Error> {
+fn properties_and_rules<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Unchecked, D::Error> {
     let mut properties = Vec::new();
     let mut rules = Vec::new();
     for name in or_default::<_, Vec<Value>>(deserializer)? {
@@ -350,5 +364,5 @@ fn properties_and_rules<'de, D: Deserializer<'de>>(
             property => properties.push(Property::deserialize(property).map_err(D::Error::custom)?),
         }
     }
-    Ok((properties, rules))
+    Ok(Unchecked { properties, rules })
 }

@@ -30,13 +30,17 @@ pub(super) fn are_installed() -> bool {
 
 /// Turns this thread's traps on. This costs next to nothing if they are on already.
 pub(super) fn turn_on() {
-    TRAPS.get().inspect(|traps| (traps.set)(true));
+    if let Some(traps) = TRAPS.get() {
+        (traps.set)(true);
+    }
 }
 
 /// Turns this thread's traps off. Call this before starting a program, which would inherit the traps without their
 /// handler.
 pub(super) fn turn_off() {
-    TRAPS.get().inspect(|traps| (traps.set)(false));
+    if let Some(traps) = TRAPS.get() {
+        (traps.set)(false);
+    }
 }
 
 /// A real time. Unlike an [`Instant`], it can be read while the traps are on.

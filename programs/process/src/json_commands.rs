@@ -12,6 +12,13 @@ use serde_json::{Value, json};
 use std::fmt;
 use std::sync::Arc;
 
+/// The values of the placeholder `$key`.
+const KEYS: [&str; 3] = ["a", "b", "c"];
+
+/// The largest values of the placeholders `$small` and `$random`. Both start at 1.
+const SMALL_MAX: u32 = 4;
+const RANDOM_MAX: u32 = 999_999_999;
+
 /// The application type for a process that takes JSON commands.
 pub type Commands = WithoutModel<Command>;
 
@@ -112,11 +119,11 @@ pub(super) fn sample(template: &Value) -> Value {
 
 /// Replaces the placeholders of a template. When the random bytes have run out, each gets its first value.
 fn fill(template: &Value, random: &mut Unstructured<'_>) -> Value {
-    let mut up_to = |most: u32| random.int_in_range(1..=most).unwrap_or(1);
+    let mut draw_up_to = |most: u32| random.int_in_range(1..=most).unwrap_or(1);
     match template {
-        Value::String(text) if text == "$key" => ["a", "b", "c"][up_to(3) as usize - 1].into(),
-        Value::String(text) if text == "$small" => up_to(4).into(),
-        Value::String(text) if text == "$random" => up_to(999_999_999).into(),
+        Value::String(text) if text == "$key" => KEYS[draw_up_to(KEYS.len() as u32) as usize - 1].into(),
+        Value::String(text) if text == "$small" => draw_up_to(SMALL_MAX).into(),
+        Value::String(text) if text == "$random" => draw_up_to(RANDOM_MAX).into(),
         Value::Array(items) => items.iter().map(|item| fill(item, random)).collect(),
         Value::Object(fields) => {
             fields.iter().map(|(name, value)| (name.clone(), fill(value, random))).collect()
@@ -125,11 +132,11 @@ fn fill(template: &Value, random: &mut Unstructured<'_>) -> Value {
     }
 }
 
-/// The test specification for a process with these valid templates. `are_own` is false if they are register commands.
-pub(super) fn specification(templates: Vec<Value>, are_own: bool) -> Specification<Commands> {
+/// The test specification for a process with these valid templates. `has_own_commands` is false if they are register commands.
+pub(super) fn specification(templates: Vec<Value>, has_own_commands: bool) -> Specification<Commands> {
     Specification {
         text: TextForm {
-            parse: if are_own { Command::parse } else { Command::parse_for_registers },
+            parse: if has_own_commands { Command::parse } else { Command::parse_for_registers },
             command: |command| command.text.clone(),
             answer: Answer::text,
         },

@@ -16,8 +16,11 @@ const PIECE_BYTES: usize = 8 << 10;
 /// The lines of one run.
 #[derive(Default)]
 pub struct OutputLog {
+    /// The pieces that have no room for another line.
     full: Vec<String>,
+    /// The piece that is being filled.
     last: String,
+    /// The size of all lines, including those that were dropped.
     bytes: usize,
 }
 
@@ -26,7 +29,8 @@ impl OutputLog {
     pub(super) fn push(&mut self, line: &str) {
         self.bytes += line.len() + 1;
         if RUN_BYTES_MAX < self.bytes {
-            return self.full.clear();
+            self.full.clear();
+            return;
         }
         if self.last.capacity() <= self.last.len() + line.len() {
             self.full.push(std::mem::replace(&mut self.last, String::with_capacity(PIECE_BYTES)));
@@ -38,23 +42,25 @@ impl OutputLog {
 
 /// The output logs of failed runs, keyed by seed and fingerprint.
 #[derive(Default)]
-pub struct KeptOutputs(Mutex<SortedMap<(u64, u64), OutputLog>>);
+pub struct KeptOutputs(Mutex<SortedMap<SeedAndFingerprint, OutputLog>>);
+
+type SeedAndFingerprint = (u64, u64);
 
 impl KeptOutputs {
-    pub fn add(&self, run: (u64, u64), log: OutputLog) {
+    pub fn add(&self, run: SeedAndFingerprint, log: OutputLog) {
         let mut logs = self.logs();
         if log.bytes <= RUN_BYTES_MAX && logs.values().map(|log| log.bytes).sum::<usize>() < ALL_BYTES_MAX {
             logs.insert(run, log);
         }
     }
 
-    pub fn take(&self, run: (u64, u64)) -> Option<Vec<String>> {
+    pub fn take(&self, run: SeedAndFingerprint) -> Option<Vec<String>> {
         let OutputLog { full, last, .. } = self.logs().remove(&run)?;
         let lines = full.iter().chain([&last]).flat_map(|piece| piece.split_terminator('\n'));
         Some(lines.map(str::to_owned).collect())
     }
 
-    fn logs(&self) -> MutexGuard<'_, SortedMap<(u64, u64), OutputLog>> {
+    fn logs(&self) -> MutexGuard<'_, SortedMap<SeedAndFingerprint, OutputLog>> {
         self.0.lock().expect("nothing panics while it holds the lock")
     }
 }

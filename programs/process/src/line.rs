@@ -15,6 +15,9 @@ use std::sync::LazyLock;
 /// How many characters of a line a report quotes.
 pub(super) const QUOTED_MAX: usize = 300;
 
+/// How many characters it shows of the mistake in a line.
+const MISTAKE_MAX: usize = 1_000;
+
 /// How many lines a report shows at each end of a stack trace. Languages differ in which end has the cause.
 const STACK_END_LINES: usize = 30;
 
@@ -70,6 +73,7 @@ pub(super) fn message_and_stack(error: &str) -> String {
     }
     let message = stack.remove(python::message_position(&stack).unwrap_or(0));
     let common = stack.iter().map(indentation).min().unwrap_or(0);
+    // Replace the middle of a long stack with a note, if that saves at least one line.
     if 2 * STACK_END_LINES + 1 < stack.len() {
         let middle = STACK_END_LINES..stack.len() - STACK_END_LINES;
         let note = format!("{:common$}… {} more lines", "", middle.len());
@@ -80,7 +84,7 @@ pub(super) fn message_and_stack(error: &str) -> String {
 
 /// The violation for a `line` that is not a valid answer to `input`.
 pub(super) fn invalid(mistake: &str, input: &str, line: &str) -> Violation {
-    let mistake = printable(mistake, 1_000);
+    let mistake = printable(mistake, MISTAKE_MAX);
     let input = quote_line("input", input);
     let line = quote_line("output", line);
     Violation::new(

@@ -2,6 +2,10 @@
 
 use std::fs;
 
+/// The unit in which Linux counts the blocks of a file.
+#[cfg(unix)]
+const BLOCK_BYTES: u64 = 512;
+
 /// Whether these processes hold more than `max` bytes, in their address spaces and their open in-memory files.
 pub(super) fn exceeds(processes: &[u32], max: u64) -> bool {
     let texts = |file: &str| Vec::from_iter(processes.iter().map(|id| super::usage::read(*id, file)));
@@ -18,11 +22,10 @@ pub(super) fn exceeds(processes: &[u32], max: u64) -> bool {
     // Pss gives each process its share of a page. Mapped pages of in-memory files are already counted with those
     // files.
     let shares = texts("smaps_rollup");
-    let all = sum(&shares, "Pss:");
     let mapped = sum(&shares, "Pss_Shmem:");
     // Some sandboxes have no such file.
-    let all = if shares.iter().all(String::is_empty) { resident } else { all };
-    max < all + file_bytes.saturating_sub(mapped)
+    let in_address_spaces = if shares.iter().all(String::is_empty) { resident } else { sum(&shares, "Pss:") };
+    max < in_address_spaces + file_bytes.saturating_sub(mapped)
 }
 
 #[cfg(not(unix))]
@@ -46,7 +49,7 @@ fn bytes_of_files_in_memory(processes: &[u32]) -> u64 {
                 .is_some_and(|name| !name.starts_with(extent_store::NAME))
             && let Ok(file) = path.metadata()
         {
-            by_inode.insert(file.ino(), file.blocks() * 512);
+            by_inode.insert(file.ino(), file.blocks() * BLOCK_BYTES);
         }
     }
     by_inode.into_values().sum()

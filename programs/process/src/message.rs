@@ -108,7 +108,9 @@ impl Fields {
         };
         let about = match kind {
             MessageKind::RequestVote | MessageKind::PreVote | MessageKind::InstallSnapshot => {
-                self.last_term.and(self.last_index).ok_or_else(|| needs("`last_index` and `last_term`"))?;
+                if self.last_term.is_none() || self.last_index.is_none() {
+                    return Err(needs("`last_index` and `last_term`"));
+                }
                 id(self.last_term, self.last_index)
             }
             MessageKind::AppendEntries => id(self.prev_term, self.prev_index),
@@ -132,7 +134,10 @@ impl Fields {
             }
             _ => Promise::Nothing,
         };
-        let entries = self.entries.filter(|_| kind == MessageKind::AppendEntries).map_or(0, |count| count.0);
+        let entries = match self.entries {
+            Some(EntryCount(count)) if kind == MessageKind::AppendEntries => count,
+            _ => 0,
+        };
         Ok(MessageFacts {
             from,
             to: nodes.node("to", self.to.0)?,

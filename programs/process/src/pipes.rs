@@ -28,7 +28,15 @@ const PLACE_PREFIX: &[u8] = b"seaworthy: at ";
 /// How long the process may take to print that line.
 const PLACE_TIME: TimeLimit = TimeLimit { time: Duration::from_secs(1), allows_all_cores: false };
 
-type Streams = (Option<ChildStdin>, Option<ChildStdout>, Option<ChildStderr>);
+/// The most bytes that one read takes from a pipe.
+const READ_BYTES_MAX: usize = 64 << 10;
+
+/// The simulator's ends of the three pipes.
+struct Streams {
+    stdin: Option<ChildStdin>,
+    stdout: Option<ChildStdout>,
+    stderr: Option<ChildStderr>,
+}
 
 /// What a process may use besides time.
 #[derive(Clone, Copy)]
@@ -101,17 +109,20 @@ impl Pipes {
         let mut shell = Command::new("sh");
         shell.envs(variables);
         shell.args(["-c", command]).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
-        shell.envs(debugger::is_enabled().then_some((debugger::VARIABLE, "1")));
+        if debugger::is_enabled() {
+            shell.env(debugger::VARIABLE, "1");
+        }
         let group = Group::with_watchdog()?;
         let mut child = system::spawn(&mut shell, &group)?;
-        let streams = (child.stdin.take(), child.stdout.take(), child.stderr.take());
+        let streams =
+            Streams { stdin: child.stdin.take(), stdout: child.stdout.take(), stderr: child.stderr.take() };
         Ok(Self::new(Some(child), group, streams, allowance))
     }
 
     fn new(
         child: Option<Child>,
         group: Group,
-        (stdin, stdout, stderr): Streams,
+        Streams { stdin, stdout, stderr }: Streams,
         allowance: Allowance,
     ) -> Self {
         Self {
@@ -122,7 +133,7 @@ impl Pipes {
             stderr,
             unread: Vec::new(),
             logged: Vec::new(),
-            buffer: vec![0; 64 << 10],
+            buffer: vec![0; READ_BYTES_MAX],
             allowance,
             unsampled: Duration::ZERO,
             shows_stderr: false,
@@ -145,21 +156,25 @@ impl Pipes {
         count: usize,
         stopwatch: &mut Stopwatch,
     ) -> Result<String, NoLine> {
-        let mut sampled = Moment::now();
+        let mut last_sample = Moment::now();
         let mut unwritten = lines;
-        let mut searched = 0;
-        let mut missing = count;
+        let mut searched_bytes = 0;
+        let mut missing_lines = count;
         let mut timeout = None;
         loop {
             self.write(&mut unwritten);
-            while 0 < missing && searched < self.unread.len() {
-                let offset = memchr::memchr(b'\n', &self.unread[searched..]);
-                missing -= usize::from(offset.is_some());
-                searched = offset.map_or(self.unread.len(), |offset| searched + offset + 1);
+            while 0 < missing_lines && searched_bytes < self.unread.len() {
+                match memchr::memchr(b'\n', &self.unread[searched_bytes..]) {
+                    Some(offset) => {
+                        missing_lines -= 1;
+                        searched_bytes += offset + 1;
+                    }
+                    None => searched_bytes = self.unread.len(),
+                }
             }
-            if missing == 0 && unwritten.is_empty() {
-                self.watch_memory(sampled)?;
-                return Ok(self.take_lines(searched));
+            if missing_lines == 0 && unwritten.is_empty() {
+                self.watch_memory(last_sample)?;
+                return Ok(self.take_lines(searched_bytes));
             }
             if let Some(timeout) = timeout {
                 // Stdout stays open after the end of a process if one of its children holds it.
@@ -176,13 +191,14 @@ impl Pipes {
             if self.allowance.line < self.unread.len() as u64 {
                 return Err(NoLine::TooLong);
             }
-            let time_left = stopwatch.period().saturating_sub(sampled.elapsed());
+            let time_left = stopwatch.period().saturating_sub(last_sample.elapsed());
             if time_left.is_zero() {
-                timeout = stopwatch.add(sampled.elapsed(), self.sample()?);
-                sampled = Moment::now();
+                timeout = stopwatch.add(last_sample.elapsed(), self.sample()?);
+                last_sample = Moment::now();
             }
             // After a timeout, the pipes are read once more: the output may have come during the sample.
-            self.read(!unwritten.is_empty(), time_left).map_err(NoLine::Io)?;
+            let wants_to_write = !unwritten.is_empty();
+            self.read(wants_to_write, time_left).map_err(NoLine::Io)?;
         }
     }
 
@@ -197,9 +213,9 @@ impl Pipes {
     }
 
     /// Samples the memory now and then, to catch growth in steps that are each too fast for a sample of their own.
-    fn watch_memory(&mut self, sampled: Moment) -> Result<(), NoLine> {
+    fn watch_memory(&mut self, last_sample: Moment) -> Result<(), NoLine> {
         if self.allowance.memory.is_some() {
-            self.unsampled += sampled.elapsed();
+            self.unsampled += last_sample.elapsed();
         }
         if MEMORY_PERIOD <= self.unsampled { self.sample().map(drop) } else { Ok(()) }
     }
@@ -218,17 +234,17 @@ impl Pipes {
     pub(super) fn ask_for_place(&mut self) -> Option<String> {
         self.group.ask();
         let mut stopwatch = Stopwatch::new(PLACE_TIME);
-        let mut sampled = Moment::now();
+        let mut last_sample = Moment::now();
         while self.stderr.is_some() {
             self.unread = Vec::new();
-            self.read(false, stopwatch.period().saturating_sub(sampled.elapsed())).ok()?;
+            self.read_without_input(stopwatch.period().saturating_sub(last_sample.elapsed())).ok()?;
             if let Some(start) = memchr::memmem::rfind(&self.logged, PLACE_PREFIX)
                 && let Some(length) = memchr::memchr(b'\n', &self.logged[start..])
             {
                 let line = Vec::from_iter(self.logged.drain(start..=start + length));
                 return Some(String::from_utf8_lossy(&line[PLACE_PREFIX.len()..length]).into_owned());
             }
-            if self.is_over(&mut stopwatch, &mut sampled) {
+            if self.has_run_out_of_time(&mut stopwatch, &mut last_sample) {
                 break;
             }
         }
@@ -255,10 +271,10 @@ impl Pipes {
     pub(super) fn wait_for_exit(&mut self) -> Option<ExitStatus> {
         self.stdin = None;
         let mut stopwatch = Stopwatch::new(EXIT_TIME);
-        let mut sampled = Moment::now();
+        let mut last_sample = Moment::now();
         loop {
             let status = self.poll_exit().ok()?;
-            if status.is_some() || self.is_over(&mut stopwatch, &mut sampled) {
+            if status.is_some() || self.has_run_out_of_time(&mut stopwatch, &mut last_sample) {
                 return status;
             }
         }
@@ -277,17 +293,17 @@ impl Pipes {
     fn poll_exit(&mut self) -> io::Result<Option<ExitStatus>> {
         let status = self.try_wait()?;
         self.unread.clear();
-        self.read(false, Duration::from_millis(1))?;
+        self.read_without_input(Duration::from_millis(1))?;
         Ok(status)
     }
 
     /// Takes a sample if one is due, and says whether the time has run out.
-    fn is_over(&self, stopwatch: &mut Stopwatch, sampled: &mut Moment) -> bool {
-        let elapsed = sampled.elapsed();
+    fn has_run_out_of_time(&self, stopwatch: &mut Stopwatch, last_sample: &mut Moment) -> bool {
+        let elapsed = last_sample.elapsed();
         if elapsed < stopwatch.period() {
             return false;
         }
-        *sampled = Moment::now();
+        *last_sample = Moment::now();
         stopwatch.add(elapsed, Usage::of_group(self.group(), self.allowance.launcher)).is_some()
     }
 
@@ -303,7 +319,12 @@ impl Pipes {
         }
     }
 
-    /// Waits until a pipe is ready, and reads stdout and stderr.
+    /// Like `read`, when there is no input to write.
+    fn read_without_input(&mut self, timeout: Duration) -> io::Result<()> {
+        self.read(false, timeout)
+    }
+
+    /// Waits until a pipe is ready, and reads stdout and stderr. Stdin counts only if the caller `wants_to_write`.
     fn read(&mut self, wants_to_write: bool, timeout: Duration) -> io::Result<()> {
         let [stdout_is_ready, stderr_is_ready] = system::poll(self, wants_to_write, timeout)?;
         if stdout_is_ready {
@@ -330,7 +351,9 @@ impl Drop for Pipes {
 /// Reads from a pipe that is ready, and closes it at its end.
 fn read_some<'a>(pipe: &mut Option<impl Read>, buffer: &'a mut [u8]) -> io::Result<&'a [u8]> {
     let count = pipe.as_mut().map_or(Ok(0), |pipe| pipe.read(buffer))?;
-    pipe.take_if(|_| count == 0);
+    if count == 0 {
+        *pipe = None;
+    }
     Ok(&buffer[..count])
 }
 
@@ -367,7 +390,8 @@ mod system {
         let (stderr, errors) = io::pipe()?;
         let [stdin, stdout, stderr]: [OwnedFd; 3] = [stdin.into(), stdout.into(), stderr.into()];
         rustix::io::ioctl_fionbio(&stdin, true)?;
-        let streams = (Some(stdin.into()), Some(stdout.into()), Some(stderr.into()));
+        let streams =
+            Streams { stdin: Some(stdin.into()), stdout: Some(stdout.into()), stderr: Some(stderr.into()) };
         Ok((streams, [input.into(), output.into(), errors.into()]))
     }
 
@@ -379,16 +403,20 @@ mod system {
     pub(super) fn poll(pipes: &Pipes, wants_to_write: bool, timeout: Duration) -> io::Result<[bool; 2]> {
         let stdout = pipes.stdout.as_ref().map(|pipe| PollFd::new(pipe, PollFlags::IN));
         let stderr = pipes.stderr.as_ref().map(|pipe| PollFd::new(pipe, PollFlags::IN));
-        let stdin =
-            pipes.stdin.as_ref().filter(|_| wants_to_write).map(|pipe| PollFd::new(pipe, PollFlags::OUT));
+        let stdin = match &pipes.stdin {
+            Some(pipe) if wants_to_write => Some(PollFd::new(pipe, PollFlags::OUT)),
+            _ => None,
+        };
         let mut open = Vec::from_iter([stdout, stderr, stdin].into_iter().flatten());
         match rustix::event::poll(&mut open, timeout.try_into().ok().as_ref()) {
             Ok(_) | Err(rustix::io::Errno::INTR) => {}
             Err(error) => return Err(error.into()),
         }
         let mut ready = open.iter().map(|pipe| !pipe.revents().is_empty());
-        Ok([pipes.stdout.is_some(), pipes.stderr.is_some()]
-            .map(|is_open| is_open && ready.next() == Some(true)))
+        // A closed pipe has no entry in `open`.
+        let stdout_is_ready = pipes.stdout.is_some() && ready.next() == Some(true);
+        let stderr_is_ready = pipes.stderr.is_some() && ready.next() == Some(true);
+        Ok([stdout_is_ready, stderr_is_ready])
     }
 }
 

@@ -108,8 +108,8 @@ impl Promises {
             (self.has_session_guarantees(), "`session_guarantees`"),
             (self.unique_versions, "`unique_versions`"),
         ];
-        if let Some((_, field)) =
-            fields_needing_clients.iter().find(|(is_set, _)| *is_set && !self.has_clients())
+        if !self.has_clients()
+            && let Some((_, field)) = fields_needing_clients.iter().find(|(is_set, _)| *is_set)
         {
             return Err(InvalidField::new(
                 "clients",

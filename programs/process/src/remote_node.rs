@@ -99,7 +99,8 @@ impl RemoteNode {
         view.vote = self.nodes.optional_node("vote", output.vote)?;
         view.leader = self.nodes.optional_node("leader", output.leader)?;
         view.followers.clear();
-        for follower in output.followers.iter().filter(|_| output.role == Role::Leader) {
+        let followers = if output.role == Role::Leader { &output.followers[..] } else { &[] };
+        for follower in followers {
             let node = self.nodes.node("followers", follower.node.0)?;
             let matched = LogIndex(follower.match_index.0);
             let next = follower.next_index.map_or(matched.next(), |next| LogIndex(next.0));

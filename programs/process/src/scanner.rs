@@ -15,6 +15,9 @@ const DEPTH_MAX: u8 = 32;
 /// Numbers with at most this many digits are below 2^53.
 const DIGITS_MAX: usize = 15;
 
+/// The digits of the largest 64-bit number.
+const SKIPPED_DIGITS_MAX: usize = 20;
+
 /// A position in a line of JSON.
 pub(super) struct Scanner<'a> {
     line: &'a str,
@@ -90,12 +93,17 @@ impl<'a> Scanner<'a> {
     /// Consumes a comma or the closing bracket, and returns whether it was a comma.
     #[inline]
     pub(super) fn comma_or(&mut self, closing: u8) -> Option<bool> {
-        self.byte(b',').map(|()| true).or_else(|| self.byte(closing).map(|()| false))
+        if self.byte(b',').is_some() {
+            return Some(true);
+        }
+        self.byte(closing)?;
+        Some(false)
     }
 
     pub(super) fn key(&mut self) -> Option<&'a str> {
         let key = Scan::scan(self)?;
-        self.byte(b':').map(|()| key)
+        self.byte(b':')?;
+        Some(key)
     }
 
     pub(super) fn array<T>(&mut self, mut element: impl FnMut(&mut Self) -> Option<T>) -> Option<Vec<T>> {
@@ -152,7 +160,7 @@ impl<'a> Scanner<'a> {
             self.position += match self.rest() {
                 [b'"', ..] => return self.byte(b'"'),
                 [b'\\', b'"' | b'\\' | b'/' | b'b' | b'f' | b'n' | b'r' | b't', ..] => 2,
-                // Surrogates, which begin with `d`, must come in pairs.
+                // Leave surrogates, which begin with `d`, to serde. It checks that they come in pairs.
                 [b'\\', b'u', b'd' | b'D', ..] => return None,
                 [b'\\', b'u', digits @ ..] if digits.get(..4)?.iter().all(u8::is_ascii_hexdigit) => 6,
                 _ => return None,
@@ -163,7 +171,7 @@ impl<'a> Scanner<'a> {
     /// Skips a whole number of up to 20 digits. Any other number leaves a remainder, on which the caller fails.
     fn skip_number(&mut self) -> Option<()> {
         self.take("-");
-        self.digits(20).map(drop)
+        self.digits(SKIPPED_DIGITS_MAX).map(drop)
     }
 
     /// Reads up to `most` digits without a leading zero.
@@ -181,9 +189,14 @@ impl<'a> Scanner<'a> {
         is_valid.then_some(number)
     }
 
+    /// Moves past the next byte if it is `wanted`, and returns `None` otherwise.
     #[inline]
     fn byte(&mut self, wanted: u8) -> Option<()> {
-        (self.peek()? == wanted).then(|| self.position += 1)
+        if self.peek()? != wanted {
+            return None;
+        }
+        self.position += 1;
+        Some(())
     }
 
     #[inline]
@@ -218,7 +231,8 @@ impl<'a> Scan<'a> for &'a str {
         let start = scanner.position;
         let end = scanner.position + plain_length(scanner.rest());
         scanner.position = end + 1;
-        scanner.line.get(start..end).filter(|_| scanner.line.as_bytes().get(end) == Some(&b'"'))
+        let ends_at_quote = scanner.line.as_bytes().get(end) == Some(&b'"');
+        if ends_at_quote { scanner.line.get(start..end) } else { None }
     }
 }
 

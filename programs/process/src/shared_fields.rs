@@ -106,7 +106,10 @@ impl NodeCount {
 
     /// Like `node`, for an optional field. Languages without `null` write 0 for no node.
     pub(super) fn optional_node(self, field: &str, number: Option<Number>) -> Result<Option<NodeId>, String> {
-        number.filter(|number| number.0 != 0).map(|number| self.node(field, number.0)).transpose()
+        match number {
+            None | Some(Number(0)) => Ok(None),
+            Some(Number(number)) => self.node(field, number).map(Some),
+        }
     }
 
     pub(super) fn membership(self, json: &MembershipJson) -> Result<Membership, String> {

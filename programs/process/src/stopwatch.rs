@@ -5,7 +5,12 @@ use std::time::Duration;
 
 /// The real time between two samples, unless the limit is very short or long.
 const PERIOD: Duration = Duration::from_millis(100);
+const PERIOD_MIN: Duration = Duration::from_millis(1);
 const PERIOD_MAX: Duration = Duration::from_millis(500);
+
+/// How many samples are taken before the limit is reached, as far as the bounds on the period allow.
+const SAMPLES_MIN: u32 = 10;
+const SAMPLES_MAX: u32 = 50;
 
 #[derive(Clone, Copy)]
 pub(super) struct TimeLimit {
@@ -45,7 +50,9 @@ impl Stopwatch {
 
     /// The real time from one sample to the next.
     pub(super) fn period(&self) -> Duration {
-        PERIOD.clamp(self.limit.time / 50, self.limit.time / 10).clamp(Duration::from_millis(1), PERIOD_MAX)
+        PERIOD
+            .clamp(self.limit.time / SAMPLES_MAX, self.limit.time / SAMPLES_MIN)
+            .clamp(PERIOD_MIN, PERIOD_MAX)
     }
 
     /// Adds a sample that was taken `elapsed` after the last one, and returns the limit that is now exceeded, if any.
@@ -59,7 +66,8 @@ impl Stopwatch {
             self.idle += elapsed.min(2 * self.period()).saturating_sub(cpu);
         }
         let TimeLimit { time, allows_all_cores } = self.limit;
-        if time <= self.cpu && (time <= self.real || !allows_all_cores) {
+        let may_still_use_all_cores = allows_all_cores && self.real < time;
+        if time <= self.cpu && !may_still_use_all_cores {
             Some(Timeout::Cpu)
         } else if time <= self.idle {
             Some(Timeout::Idle)

@@ -49,7 +49,7 @@ fn processes_below(groups: &[u32]) -> Vec<u32> {
     let mut found = children_of(std::process::id());
     let mut searched = 0;
     found.retain(|child| {
-        Status::parse(*child, &read(*child, "stat")).is_some_and(|it| groups.contains(&it.group))
+        Status::parse(*child, &read(*child, "stat")).is_some_and(|status| groups.contains(&status.group))
     });
     while let Some(parent) = found.get(searched) {
         found.extend(children_of(*parent));
@@ -76,11 +76,15 @@ struct Status {
 
 impl Status {
     fn parse(id: u32, stat: &str) -> Option<Self> {
-        let fields = Vec::from_iter(fields(stat).take(15));
-        let number = |position: usize| fields.get(position)?.parse::<u32>().ok();
+        // The positions of the fields after the program's name.
+        const PARENT: usize = 1;
+        const GROUP: usize = 2;
         // `utime`, `stime`, `cutime` and `cstime`.
-        let cpu = (11..15).map(|position| Some(TICK * number(position)?)).sum::<Option<_>>()?;
-        Some(Self { id, parent: number(1)?, group: number(2)?, cpu })
+        const CPU_TIMES: std::ops::Range<usize> = 11..15;
+        let fields = Vec::from_iter(fields(stat).take(CPU_TIMES.end));
+        let number = |position: usize| fields.get(position)?.parse::<u32>().ok();
+        let cpu = CPU_TIMES.map(|position| Some(TICK * number(position)?)).sum::<Option<_>>()?;
+        Some(Self { id, parent: number(PARENT)?, group: number(GROUP)?, cpu })
     }
 }
 

@@ -73,7 +73,7 @@ enum FailureKind {
 
 /// Which rules to use when reading what a process printed.
 #[derive(Clone, Copy)]
-enum Reading {
+enum Rules {
     Current,
     /// The rules of release 0.1.6, which took the last exception for the cause, even if it only wrapped another one or
     /// Python ignored it.
@@ -89,40 +89,54 @@ const CRASH_CODES: [i64; 4] = [135, 136, 139, 159];
 /// How many of a process's last lines its report includes.
 const LAST_LINES: usize = 30;
 
+/// The length limit for the text that says what is unsupported.
+const UNSUPPORTED_TEXT_MAX: usize = 1_000;
+
 impl Ends {
     /// Converts the fields into calls, which become the last calls of the step.
     pub(super) fn into_calls(self) -> Vec<Call> {
         let Self { unsupported, error, is_setup_error, exit, mut failures, deadlock } = self;
         if let Some(text) = unsupported {
-            return vec![Call::Unsupported { text: printable(&text, 1_000) }];
+            return vec![Call::Unsupported { text: printable(&text, UNSUPPORTED_TEXT_MAX) }];
         }
-        let of_error = error.map(|error| {
-            let end = ProcessEnd::of_panic(message_and_stack(&error));
-            ProcessEnd { kind: if is_setup_error { EndKind::SetupError } else { end.kind }, ..end }
-        });
-        if let Some(end) = of_error.or_else(|| exit?.into_end(&mut failures)) {
+        if let Some(error) = error {
+            let mut end = ProcessEnd::of_panic(message_and_stack(&error));
+            if is_setup_error {
+                end.kind = EndKind::SetupError;
+            }
             return vec![Call::Report(ProcessReport::End(end))];
         }
-        let of_children =
-            failures.iter().filter_map(|failure| with_former(|reading| failure.end(None, reading)));
-        let stacks = Vec::from_iter(deadlock.iter().map(|stack| message_and_stack(stack)));
-        let deadlock = (!stacks.is_empty()).then_some(ProcessReport::Deadlock { stacks });
-        let reports = of_children.map(ProcessReport::ChildEnd).chain(deadlock);
-        reports.map(Call::Report).collect()
+        if let Some(exit) = exit
+            && let Some(end) = exit.into_end(&mut failures)
+        {
+            return vec![Call::Report(ProcessReport::End(end))];
+        }
+        // The node is still running, so the failures are those of its child processes.
+        let mut calls = Vec::new();
+        for failure in &failures {
+            if let Some(end) = read_by_both_rules(|rules| failure.end(None, rules)) {
+                calls.push(Call::Report(ProcessReport::ChildEnd(end)));
+            }
+        }
+        if !deadlock.is_empty() {
+            let stacks = Vec::from_iter(deadlock.iter().map(|stack| message_and_stack(stack)));
+            calls.push(Call::Report(ProcessReport::Deadlock { stacks }));
+        }
+        calls
     }
 }
 
 /// Reads a process's end by both sets of rules, and attaches the older result if it differs, so that its id from 0.1.6
 /// keeps matching.
-fn with_former(read: impl Fn(Reading) -> Option<ProcessEnd>) -> Option<ProcessEnd> {
-    let end = read(Reading::Current)?;
-    let released = read(Reading::Released).map(|mut end| end.former.take().unwrap_or_else(|| Box::new(end)));
+fn read_by_both_rules(read: impl Fn(Rules) -> Option<ProcessEnd>) -> Option<ProcessEnd> {
+    let end = read(Rules::Current)?;
+    let released = read(Rules::Released).map(|mut end| end.former.take().unwrap_or_else(|| Box::new(end)));
     let differs =
         |former: &ProcessEnd| former.signature != end.signature || former.templates != end.templates;
     Some(ProcessEnd { former: released.filter(|former| differs(former)), ..end })
 }
 
-impl Reading {
+impl Rules {
     /// The part of these writes that can say why a process ended, without colors.
     fn relevant(self, writes: &[String]) -> Vec<String> {
         let mut writes = Vec::from_iter(writes.iter().map(|write| without_colors(write)));
@@ -148,83 +162,95 @@ impl ExitJson {
     /// What a program printed before its stop signal doesn't explain how it stopped, so it is left out. A crash keeps all of it,
     /// because a crash is a violation, whose id must not change.
     fn into_end(self, failures: &mut [FailureJson]) -> Option<ProcessEnd> {
-        let is_no_crash = |end: &ProcessEnd| end.kind != EndKind::Crash;
-        let whole = with_former(|reading| Some(self.end(failures, reading)))?;
-        let Some(text) = self.text_since_stop.filter(|_| is_no_crash(&whole)) else { return Some(whole) };
+        let whole = read_by_both_rules(|rules| Some(self.end(failures, rules)))?;
+        if whole.kind == EndKind::Crash {
+            return Some(whole);
+        }
+        let Some(text) = self.text_since_stop else { return Some(whole) };
         for failure in failures.iter_mut() {
             failure.printed.drain(..failure.writes_before_stop.min(failure.printed.len()));
         }
         let stop = Self { code: self.code, text, text_since_stop: None };
-        with_former(|reading| Some(stop.end(failures, reading))).filter(is_no_crash).or(Some(whole))
+        let since_stop = read_by_both_rules(|rules| Some(stop.end(failures, rules)))?;
+        Some(if since_stop.kind == EndKind::Crash { whole } else { since_stop })
     }
 
     /// Determines how the process ended. The cause is the first of the most severe `failures`, which a shell or parent
     /// process merely passed on.
-    fn end(&self, failures: &[FailureJson], reading: Reading) -> ProcessEnd {
+    fn end(&self, failures: &[FailureJson], rules: Rules) -> ProcessEnd {
         let cause = failures
             .iter()
-            .filter_map(|failure| failure.end(Some(self), reading))
+            .filter_map(|failure| failure.end(Some(self), rules))
             .rev()
             .max_by_key(|end| end.kind);
-        cause.unwrap_or_else(|| {
-            let text = reading.relevant(std::slice::from_ref(&self.text)).concat();
-            // The cause is in the last line.
-            let (earlier, last) = text.trim_end().rsplit_once('\n').unwrap_or(("", text.trim_end()));
-            let kind = match self.code {
-                code if CRASH_CODES.contains(&code) => EndKind::Crash,
-                code if ABORT_CODES.contains(&code) => EndKind::Panic,
-                _ => EndKind::Exit,
-            };
-            // A long stack may have pushed the message out of the last lines, but the process's full output still has
-            // it.
-            let printed = failures.iter().map(|failure| reading.relevant(&failure.printed).concat());
-            let longer = printed.rev().find(|printed| printed.trim_end().ends_with(text.trim_end()));
-            ProcessEnd {
-                kind,
-                text: exit_text(self.code, last, earlier),
-                place: format!("exit code #: {}", common_words(last, None))
-                    .trim_end_matches([':', ' '])
-                    .to_owned(),
-                reason: last.to_owned(),
-                // The log before an exit names places that have nothing to do with it.
-                source_line: place_of_panic(last),
-                code: Some(self.code),
-                signature: Box::new(signature_of_text(last)),
-                templates: None,
-                former: None,
-            }
-            .with_templates(templates_of_exit(longer.as_ref().filter(|_| !last.is_empty()).unwrap_or(&text)))
-        })
+        cause.unwrap_or_else(|| self.end_by_own_text(failures, rules))
+    }
+
+    /// Determines how the process ended from its exit code and its last lines, when no failure explains it.
+    fn end_by_own_text(&self, failures: &[FailureJson], rules: Rules) -> ProcessEnd {
+        let text = rules.relevant(std::slice::from_ref(&self.text)).concat();
+        // The cause is in the last line.
+        let (earlier, last) = text.trim_end().rsplit_once('\n').unwrap_or(("", text.trim_end()));
+        let kind = match self.code {
+            code if CRASH_CODES.contains(&code) => EndKind::Crash,
+            code if ABORT_CODES.contains(&code) => EndKind::Panic,
+            _ => EndKind::Exit,
+        };
+        // A long stack may have pushed the message out of the last lines, but the process's full output still has
+        // it.
+        let printed = failures.iter().map(|failure| rules.relevant(&failure.printed).concat());
+        let longer = printed.rev().find(|printed| printed.trim_end().ends_with(text.trim_end()));
+        let fullest_text = match &longer {
+            Some(longer) if !last.is_empty() => longer,
+            _ => &text,
+        };
+        ProcessEnd {
+            kind,
+            text: exit_text(self.code, last, earlier),
+            place: format!("exit code #: {}", common_words(last, None))
+                .trim_end_matches([':', ' '])
+                .to_owned(),
+            reason: last.to_owned(),
+            // The log before an exit names places that have nothing to do with it.
+            source_line: place_of_panic(last),
+            code: Some(self.code),
+            signature: Box::new(signature_of_text(last)),
+            templates: None,
+            former: None,
+        }
+        .with_templates(templates_of_exit(fullest_text))
     }
 }
 
 impl FailureJson {
     /// Determines how this process ended, or returns `None` for a plain exit. `exit` is the node's own exit, if the
     /// node ended too.
-    fn end(&self, exit: Option<&ExitJson>, reading: Reading) -> Option<ProcessEnd> {
-        let writes = reading.relevant(&self.printed);
-        let panic = reading.fatal_panic(&writes, self.code);
+    fn end(&self, exit: Option<&ExitJson>, rules: Rules) -> Option<ProcessEnd> {
+        let writes = rules.relevant(&self.printed);
+        let panic = rules.fatal_panic(&writes, self.code);
         let printed = writes.concat();
         let lines = Vec::from_iter(printed.trim_end().lines());
         let last_lines = lines[lines.len().saturating_sub(LAST_LINES)..].join("\n");
         // A sanitizer may abort after its finding, whose stacks say more than that of the abort.
-        let how = if panic.as_ref().is_some_and(|panic| panic.is_of_sanitizer) {
+        let failure_kind = if panic.as_ref().is_some_and(|panic| panic.is_of_sanitizer) {
             FailureKind::Exit
         } else {
             self.kind
         };
-        let (source_line, signature) = self.origin(how, panic.as_ref());
-        let is_bare_abort = matches!((how, &panic), (FailureKind::Abort, None));
-        let templates = match (how, &panic) {
+        let (source_line, signature) = self.origin(failure_kind, panic.as_ref());
+        let is_bare_abort = failure_kind == FailureKind::Abort && panic.is_none();
+        let templates = match (failure_kind, &panic) {
             (FailureKind::Crash, _) | (FailureKind::Exit, None) => None,
             (_, Some(panic)) => Some(panic.templates.clone()),
             (FailureKind::Abort, None) => Some(templates_of_abort(&printed)),
         };
-        // The last line before a bare abort may be about something else.
-        let of_abort =
-            || lines.last().filter(|line| Reason::read(line).is_assertion()).map(ToString::to_string);
-        let reason = panic.as_ref().map(|panic| panic.reason.clone()).or_else(of_abort).unwrap_or_default();
-        let (kind, text, place) = match (how, panic) {
+        let reason = match (&panic, lines.last()) {
+            (Some(panic), _) => panic.reason.clone(),
+            // Without a panic, the last line counts only if it is an assertion. Any other may be about something else.
+            (None, Some(line)) if Reason::read(line).is_assertion() => (*line).to_owned(),
+            (None, _) => String::new(),
+        };
+        let (kind, text, place) = match (failure_kind, panic) {
             (FailureKind::Exit, None) => return None,
             (FailureKind::Exit, Some(panic)) => {
                 // A script that waits for a peer may end with an exception on every try, so that counts only if the
@@ -270,12 +296,15 @@ impl FailureJson {
     }
 
     /// The source line and the signature of the process's end. `panic` is the panic that it printed, if any.
-    fn origin(&self, how: FailureKind, panic: Option<&FatalPanic>) -> (Option<String>, Signature) {
+    fn origin(&self, kind: FailureKind, panic: Option<&FatalPanic>) -> (Option<String>, Signature) {
         let (functions, line) = innermost(&self.frames);
-        match panic.filter(|_| how != FailureKind::Crash) {
-            Some(panic) if how == FailureKind::Exit || panic.source_line.is_some() => {
-                (panic.source_line.clone(), panic.signature.clone())
-            }
+        let explains_end = |panic: &FatalPanic| match kind {
+            FailureKind::Exit => true,
+            FailureKind::Abort => panic.source_line.is_some(),
+            FailureKind::Crash => false,
+        };
+        match panic {
+            Some(panic) if explains_end(panic) => (panic.source_line.clone(), panic.signature.clone()),
             _ if !self.frames.is_empty() => (line, Signature { functions, ..Signature::default() }),
             _ => {
                 let line = place_of_panic(&self.text);

@@ -19,7 +19,10 @@ const ABORTED: i64 = 134;
 /// The exit codes that each runtime uses for an uncaught panic or exception.
 const RUST_PANICKED: i64 = 101;
 const GO_PANICKED: i64 = 2;
-const UNCAUGHT_EXCEPTION: i64 = 1;
+pub(super) const UNCAUGHT_EXCEPTION: i64 = 1;
+
+/// How many of the last lines before an abort are searched for the message of a crash.
+const LINES_BEFORE_ABORT: usize = 2;
 
 /// The panic that has ended a process.
 #[derive(Debug)]
@@ -44,7 +47,7 @@ pub(super) fn fatal_panic(writes: &[String], code: i64) -> Option<FatalPanic> {
     let lines = Vec::from_iter(printed.lines().filter(|line| !line.trim().is_empty()));
     let announces_crash =
         |line: &&&str| code == ABORTED && native::may_announce_abort(line) && is_crash(line);
-    if let Some(line) = lines.iter().rev().take(2).find(announces_crash) {
+    if let Some(line) = lines.iter().rev().take(LINES_BEFORE_ABORT).find(announces_crash) {
         let text = (*line).to_owned();
         let place = common_words(line, None);
         return Some(FatalPanic {
@@ -65,6 +68,7 @@ pub(super) fn fatal_panic(writes: &[String], code: i64) -> Option<FatalPanic> {
     if !is_uncaught && !last.is_last_output() {
         return None;
     }
+    // One Rust panic can set off others, so go back to the one that caused them.
     let is_consequence =
         |panic: &printed::Panic<'_>| panic.form == Form::Rust && rust::is_consequence(panic.message);
     let is_cause = |panic: &printed::Panic<'_>| panic.form == Form::Rust && !is_consequence(panic);
@@ -72,11 +76,11 @@ pub(super) fn fatal_panic(writes: &[String], code: i64) -> Option<FatalPanic> {
     let is_exception = panic.is_exception();
     let mut causes = panic.rest.iter().filter_map(|line| jvm::cause(line));
     let is_of_sanitizer = panic.form == Form::Sanitizer;
-    let is_mistake = is_crash(panic.message) || (is_exception && causes.any(is_crash));
+    let is_programming_error = is_crash(panic.message) || (is_exception && causes.any(is_crash));
     // A library may wrap the error of a connection in an exception of any type.
-    let is_wrapper =
-        is_exception && panic.root_cause(&lines).is_some_and(|it| is_connection_error(it) && !is_crash(it));
-    let kind = if is_of_sanitizer || (is_mistake && !is_wrapper) {
+    let wraps_connection_error = is_exception
+        && panic.root_cause(&lines).is_some_and(|cause| is_connection_error(cause) && !is_crash(cause));
+    let kind = if is_of_sanitizer || (is_programming_error && !wraps_connection_error) {
         EndKind::Crash
     } else if is_uncaught || !is_exception {
         EndKind::Panic
@@ -103,8 +107,12 @@ pub(super) fn fatal_panic(writes: &[String], code: i64) -> Option<FatalPanic> {
 /// The panic's message with its causes. Python prints these above an exception, and other languages below. `lines` is
 /// the output in which the panic was found.
 fn reason_of(panic: &printed::Panic<'_>, lines: &[&str]) -> String {
-    let chain = printed::last_traceback(lines).filter(|_| panic.form == Form::Python);
-    printed::with_causes(panic.message, chain.map_or(panic.rest, |(_, range)| &lines[range]))
+    if panic.form == Form::Python
+        && let Some((_, traceback)) = printed::last_traceback(lines)
+    {
+        return printed::with_causes(panic.message, &lines[traceback]);
+    }
+    printed::with_causes(panic.message, panic.rest)
 }
 
 /// Whether the runtime itself printed the panic, and then ended the process.

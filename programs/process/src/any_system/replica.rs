@@ -54,14 +54,21 @@ pub struct AnyReplica {
     versions: Option<Versions>,
     /// The requests without a reply, by ascending token.
     requests: Vec<(Token, Command)>,
-    /// Replies, each with the write that must be durable before it leaves.
-    held_replies: Vec<(WriteSeq, Token, ReplyOf<Self>)>,
+    held_replies: Vec<HeldReply>,
     durable: WriteSeq,
     /// For each record that is not durable yet, the write that contains it.
     pending_records: VecDeque<WriteSeq>,
     durable_records: u64,
     /// Whether the host keeps a log only so that a recorded run can share its start.
     shares_log: bool,
+}
+
+/// A reply that waits for the disk.
+struct HeldReply {
+    /// The write that must be durable before the reply leaves.
+    after: WriteSeq,
+    token: Token,
+    result: ReplyOf<AnyReplica>,
 }
 
 /// The `start` input. `host` is kept apart because it may list thousands of files, which would be slow as a `Value`.
@@ -148,17 +155,20 @@ impl Replica for AnyReplica {
             start["blocks"] = json!(MarkedCopies { folder, is_after_fault: host.is_after_fault });
         }
         start.sort_all_objects();
-        let mut with_log = host_of(boot)
-            .filter(|host| !host.keeps_log && connection.borrow_mut().shares_log_of(node.id))
-            .cloned();
-        if let Some(host) = &mut with_log {
+        let mut host_with_log = None;
+        if let Some(host) = host_of(boot)
+            && !host.keeps_log
+            && connection.borrow_mut().shares_log_of(node.id)
+        {
+            let mut host = host.clone();
             host.keeps_log = true;
+            host_with_log = Some(host);
             node.shares_log = true;
         }
         if let Some(meter) = &mut connection.borrow_mut().meter {
             meter.on_start(node.id, now);
         }
-        let start = Start { fields: start, host: with_log.as_ref().or(host_of(boot)) };
+        let start = Start { fields: start, host: host_with_log.as_ref().or(host_of(boot)) };
         node.exchange(
             now,
             &|line| serde_json::to_writer(line, &start).expect("all keys are strings"),
@@ -241,16 +251,17 @@ impl Replica for AnyReplica {
 
 impl Server for AnyReplica {
     fn on_host_events(&mut self, now: Instant, events: Vec<HostEvent>, effects: &mut Effects<Self>) {
-        let ends_start = events.iter().any(|event| matches!(event, HostEvent::Reseed { .. }));
-        if ends_start {
+        let ends_shared_start = events.iter().any(|event| matches!(event, HostEvent::Reseed { .. }));
+        if ends_shared_start {
             self.connection.borrow_mut().end_shared_start();
         }
         let id = self.id;
         let input = NodeInput::Events { events: &events };
-        let ends_log = ends_start && self.shares_log;
+        let ends_log = ends_shared_start && self.shares_log;
         let write = |line: &mut Vec<u8>| {
             input.write(line, id, now);
             if ends_log {
+                // Replace the closing brace with one more field.
                 line.pop();
                 line.extend_from_slice(br#","keeps_log":false}"#);
             }
@@ -306,7 +317,8 @@ impl AnyReplica {
             if self.hello.server.is_some() { NodeOutput::parse_for_server } else { NodeOutput::parse };
         let output = self.connection.borrow_mut().exchange_with(self.id, &input, parse);
         if let Some(meter) = &mut self.connection.borrow_mut().meter {
-            let (calls, has_probed) = output.as_ref().map_or((&[][..], false), |it| (&it.calls, it.probed));
+            let (calls, has_probed) =
+                output.as_ref().map_or((&[][..], false), |output| (&output.calls, output.probed));
             meter.on_step(self.id, now, calls, has_probed);
         }
         effects.logged.append(&mut self.connection.borrow_mut().stderr);
@@ -334,7 +346,8 @@ impl AnyReplica {
             self.connection.borrow_mut().lookups.extend(lookups);
             let stalls = output.stalls.into_iter().filter_map(|report| take_stall(report, effects));
             self.connection.borrow_mut().stalls.extend(stalls);
-            let blocks = output.blocks.filter(|_| self.connection.borrow().marked_copies.is_some());
+            let reports_blocks = self.connection.borrow().marked_copies.is_some();
+            let blocks = if reports_blocks { output.blocks } else { None };
             let has_lines = !output.new_lines.is_empty() || !output.dropped_lines.is_empty();
             if has_lines || !output.log_excerpts.is_empty() || blocks.is_some() {
                 let blocks = blocks.map(|json| serde_json::from_str(json.get())).transpose();
@@ -372,7 +385,7 @@ impl AnyReplica {
                 continue;
             };
             let (_, command) = self.requests.remove(position);
-            self.held_replies.push((after, token, self.result(command, reply)?));
+            self.held_replies.push(HeldReply { after, token, result: self.result(command, reply)? });
         }
         self.release_replies(effects);
         Ok(())
@@ -409,8 +422,9 @@ impl AnyReplica {
     }
 
     fn release_replies(&mut self, effects: &mut Effects<Self>) {
-        let released = self.held_replies.extract_if(.., |(after, ..)| *after <= self.durable);
-        released.for_each(|(_, token, result)| effects.reply(token, result));
+        for reply in self.held_replies.extract_if(.., |reply| reply.after <= self.durable) {
+            effects.reply(reply.token, reply.result);
+        }
     }
 
     fn promises(&self) -> &Promises {
@@ -445,7 +459,13 @@ fn reflects(
     (read, answer): CommandAndAnswer<'_, Commands>,
     (_, update): CommandAndAnswer<'_, Commands>,
 ) -> Option<bool> {
-    let known = update.versions.iter().map(|(key, version)| (version_of(&answer.versions, key), version));
-    let covered = known.filter(|(known, _)| known.is_some() || !read.has_key);
-    covered.map(|(known, version)| known >= Some(version)).min()
+    let mut is_reflected = None;
+    for (key, written) in &update.versions {
+        match version_of(&answer.versions, key) {
+            Some(seen) if written <= seen => is_reflected = Some(true),
+            None if read.has_key => {}
+            _ => return Some(false),
+        }
+    }
+    is_reflected
 }

@@ -1,7 +1,7 @@
 //! Finds the exception that really ended a process, when the one that its runtime printed last only wraps it: as a member of a group,
 //! as a cause, or as a suppressed exception.
 
-use super::fatal_panic::{FatalPanic, fatal_panic, is_uncaught};
+use super::fatal_panic::{FatalPanic, UNCAUGHT_EXCEPTION, fatal_panic, is_uncaught};
 use seaworthy_log_parsers::stack::place_in_stack;
 use seaworthy_log_parsers::{Exception, Form, Panic, last_traceback, panics, python, with_causes};
 use seaworthy_server_run::panic_kind::common_words;
@@ -22,9 +22,8 @@ pub(super) fn innermost_fatal_panic(writes: &[String], code: i64) -> Option<Fata
     let lines = Vec::from_iter(printed.lines().filter(|line| !line.trim().is_empty()));
     let last =
         last_python_exception(&lines, writes, code).or_else(|| last_other_exception(&lines, writes, code));
-    let Some((last, inner)) = last.and_then(|last| last.inner_panic().map(|inner| (last, inner))) else {
-        return outer;
-    };
+    let Some(last) = last else { return outer };
+    let Some(inner) = last.inner_panic() else { return outer };
     // The ids of 0.1.6 already tell the causes of a JVM exception apart, so only the headline has to change.
     let keeps_id = |outer: &FatalPanic| {
         outer.kind == EndKind::Crash && last.form != Form::Python && last.exception.members.is_empty()
@@ -41,14 +40,16 @@ fn last_python_exception<'a>(
     code: i64,
 ) -> Option<LastException<'a>> {
     let (exception, range) = last_traceback(lines).filter(|(_, range)| range.end == lines.len())?;
-    let is_uncaught = code == 1 && python::is_uncaught(&exception.stack, writes);
+    let is_uncaught = code == UNCAUGHT_EXCEPTION && python::is_uncaught(&exception.stack, writes);
     Some(LastException { exception, form: Form::Python, lines: &lines[range], is_uncaught })
 }
 
 fn last_other_exception<'a>(lines: &'a [&'a str], writes: &[String], code: i64) -> Option<LastException<'a>> {
     let panic = panics(lines).find(|panic| panic.form != Form::GoLog)?;
     let is_uncaught = is_uncaught(&panic, writes, code);
-    if !panic.is_exception() || panic.form == Form::Python || (!is_uncaught && !panic.is_last_output()) {
+    let is_other_exception = panic.is_exception() && panic.form != Form::Python;
+    let has_ended_process = is_uncaught || panic.is_last_output();
+    if !is_other_exception || !has_ended_process {
         return None;
     }
     let lines = &lines[lines.len() - panic.rest.len() - 1..];

@@ -54,8 +54,15 @@ struct Entries {
     steps: BTreeMap<Position, Entry<Arc<Step>>>,
     output_bytes: usize,
     checkpoints: BTreeMap<Position, Entry<Checkpoint>>,
-    /// For the seed of each shared start, whether its first run is still within that start.
-    starts: BTreeMap<u64, Entry<bool>>,
+    /// The shared starts, by seed.
+    starts: BTreeMap<u64, Entry<SharedStart>>,
+}
+
+#[derive(PartialEq)]
+enum SharedStart {
+    /// Its first run is still within this start, and the other runs wait.
+    Claimed,
+    Released,
 }
 
 struct Entry<T> {
@@ -102,8 +109,8 @@ impl Cache {
     pub(super) fn add_step(&self, position: Position, step: Step, is_shared: bool) {
         let Entries { steps, output_bytes, ended_runs, .. } = &mut *self.entries();
         let bytes = *output_bytes + STEP_BYTES + step.output.len();
-        let most = if is_shared { OUTPUT_BYTES_MAX } else { UNSHARED_OUTPUT_BYTES_MAX };
-        if bytes <= most
+        let bytes_max = if is_shared { OUTPUT_BYTES_MAX } else { UNSHARED_OUTPUT_BYTES_MAX };
+        if bytes <= bytes_max
             && let btree_map::Entry::Vacant(place) = steps.entry(position)
         {
             place.insert(Entry { value: Arc::new(step), used: *ended_runs });
@@ -138,9 +145,9 @@ impl Cache {
         checkpoints.insert(position, Entry { value, used: *ended_runs });
         while let Some((oldest, entry)) = checkpoints.iter().min_by_key(|(_, entry)| entry.used) {
             let bytes = checkpoints.values().fold(0, |sum, entry| entry.value.bytes.saturating_add(sum));
-            let most =
-                if *ended_runs - entry.used <= 1 { CHECKPOINT_BYTES_MAX } else { IDLE_CHECKPOINT_BYTES_MAX };
-            if checkpoints.len() <= CHECKPOINTS_MAX && bytes <= most {
+            let is_idle = 1 < *ended_runs - entry.used;
+            let bytes_max = if is_idle { IDLE_CHECKPOINT_BYTES_MAX } else { CHECKPOINT_BYTES_MAX };
+            if checkpoints.len() <= CHECKPOINTS_MAX && bytes <= bytes_max {
                 break;
             }
             let oldest = *oldest;
@@ -151,17 +158,20 @@ impl Cache {
     /// Returns whether this run is the first with this shared start. If so, the others wait here until it calls
     /// [`release_start`](Self::release_start).
     pub(super) fn claim_start(&self, seed: u64) -> bool {
-        let is_claimed = |entries: &mut Entries| entries.starts.get(&seed).is_some_and(|entry| entry.value);
+        let is_claimed = |entries: &mut Entries| {
+            entries.starts.get(&seed).is_some_and(|entry| entry.value == SharedStart::Claimed)
+        };
         let mut entries = self.start_released.wait_while(self.entries(), is_claimed).expect(NEVER_POISONED);
         let is_first = !entries.starts.contains_key(&seed);
         let used = entries.ended_runs;
-        entries.starts.insert(seed, Entry { value: is_first, used });
+        let value = if is_first { SharedStart::Claimed } else { SharedStart::Released };
+        entries.starts.insert(seed, Entry { value, used });
         is_first
     }
 
     pub(super) fn release_start(&self, seed: u64) {
         let Entries { starts, ended_runs, .. } = &mut *self.entries();
-        starts.insert(seed, Entry { value: false, used: *ended_runs });
+        starts.insert(seed, Entry { value: SharedStart::Released, used: *ended_runs });
         self.start_released.notify_all();
     }
 
@@ -170,7 +180,7 @@ impl Cache {
         *ended_runs += 1;
         let is_recent = |used: u64| *ended_runs - used <= RUNS_UNUSED_MAX;
         checkpoints.retain(|_, entry| is_recent(entry.used));
-        starts.retain(|_, entry| entry.value || is_recent(entry.used));
+        starts.retain(|_, entry| entry.value == SharedStart::Claimed || is_recent(entry.used));
         let dropped = steps.extract_if(.., |_, entry| !is_recent(entry.used));
         *output_bytes -= dropped.map(|(_, entry)| STEP_BYTES + entry.value.output.len()).sum::<usize>();
     }

@@ -29,7 +29,7 @@ pub(super) struct CachedRun {
     cache: Arc<Cache>,
     hosts: SortedMap<NodeId, CachedHost>,
     /// The seed of the shared start that this run has claimed, and that other runs wait for.
-    awaited_start: Option<u64>,
+    claimed_start: Option<u64>,
     has_shared_start: bool,
     has_ended_start: bool,
     /// Whether a process has failed to repeat its steps. Nothing in such a run counts.
@@ -39,19 +39,33 @@ pub(super) struct CachedRun {
 struct CachedHost {
     seed: u32,
     position: Position,
-    /// The steps that were taken without a process, each with the position after it.
-    skipped: Vec<(String, Arc<Step>, Position)>,
+    skipped: Vec<SkippedStep>,
     step_began: Moment,
+}
+
+/// A step that was taken from the cache, without a process.
+struct SkippedStep {
+    input: String,
+    step: Arc<Step>,
+    /// The position after the step.
+    position: Position,
 }
 
 impl CachedRun {
     /// Begins a run, or returns `None` if the cache is off. If another run is the first with this shared start, this
     /// waits for its checkpoints.
     pub(super) fn begin(cache: &Arc<Cache>, shared_start: Option<u64>) -> Option<Self> {
-        cache.is_in_use().then(|| Self {
+        if !cache.is_in_use() {
+            return None;
+        }
+        let claimed_start = match shared_start {
+            Some(seed) if cache.claim_start(seed) => Some(seed),
+            _ => None,
+        };
+        Some(Self {
             cache: Arc::clone(cache),
             hosts: SortedMap::new(),
-            awaited_start: shared_start.filter(|seed| cache.claim_start(*seed)),
+            claimed_start,
             has_shared_start: shared_start.is_some(),
             has_ended_start: false,
             has_diverged: false,
@@ -75,7 +89,7 @@ impl CachedRun {
         let position = host.position.after(input);
         let step = self.cache.step_to(position)?;
         host.position = position;
-        host.skipped.push((input.to_owned(), Arc::clone(&step), position));
+        host.skipped.push(SkippedStep { input: input.to_owned(), step: Arc::clone(&step), position });
         Some(step)
     }
 
@@ -87,17 +101,17 @@ impl CachedRun {
     ) -> Result<Child, Violation> {
         let host = self.hosts.get_mut(&host).expect("the first input of a host is `start`");
         let skipped = std::mem::take(&mut host.skipped);
-        let copy_after = |count: usize| Some((self.cache.copy_at(skipped[count - 1].2)?, count));
-        let (mut child, done) = match (1..=skipped.len()).rev().find_map(copy_after) {
+        let copy_after = |count: usize| Some((self.cache.copy_at(skipped[count - 1].position)?, count));
+        let (mut child, restored_count) = match (1..=skipped.len()).rev().find_map(copy_after) {
             Some(copy) => copy,
             None => (start(host.seed)?, 0),
         };
         // Two runs have come this way, so more will probably follow and branch off at any step. Checkpoints are parked
         // for them.
-        let total: Duration = skipped[done..].iter().map(|(_, step, _)| step.time).sum();
+        let total: Duration = skipped[restored_count..].iter().map(|skipped| skipped.step.time).sum();
         let period = SAVED_TIME_MIN.max(total / CHECKPOINTS_PER_REPETITION);
-        let mut unsaved = Duration::ZERO;
-        for (input, step, position) in &skipped[done..] {
+        let mut time_since_checkpoint = Duration::ZERO;
+        for SkippedStep { input, step, position } in &skipped[restored_count..] {
             let is_repeated = child
                 .exchange(input)
                 .is_ok_and(|output| without_blocks(&output) == without_blocks(&step.output));
@@ -109,10 +123,12 @@ impl CachedRun {
                     "the process did not repeat its steps".to_owned(),
                 ));
             }
-            unsaved += step.time;
-            if period <= unsaved || (*position == host.position && SAVED_TIME_MIN <= unsaved) {
+            time_since_checkpoint += step.time;
+            let is_last_step = *position == host.position;
+            let time_worth_saving = if is_last_step { SAVED_TIME_MIN } else { period };
+            if time_worth_saving <= time_since_checkpoint {
                 self.cache.park(*position, &mut child);
-                unsaved = Duration::ZERO;
+                time_since_checkpoint = Duration::ZERO;
             }
         }
         child.pipes.take_stderr();
@@ -140,7 +156,8 @@ impl CachedRun {
 
     /// Parks a copy of each process, because other runs will go on from here.
     pub(super) fn end_shared_start(&mut self, children: &mut SortedMap<Option<NodeId>, Child>) {
-        if !std::mem::replace(&mut self.has_ended_start, true) {
+        if !self.has_ended_start {
+            self.has_ended_start = true;
             for (id, host) in self.hosts.iter() {
                 if let Some(child) = children.get_mut(&Some(*id)) {
                     self.cache.park(host.position, child);
@@ -151,7 +168,7 @@ impl CachedRun {
     }
 
     fn release_start(&mut self) {
-        if let Some(seed) = self.awaited_start.take() {
+        if let Some(seed) = self.claimed_start.take() {
             self.cache.release_start(seed);
         }
     }

@@ -111,7 +111,9 @@ impl Replica for ProcessReplica {
                     mode = ReadMode::Leader;
                 }
                 let answer = self.service.on_request(&mut self.node, now, token, &request, mode);
-                effects.replies.extend(answer.map(|answer| (token, answer)));
+                if let Some(answer) = answer {
+                    effects.replies.push((token, answer));
+                }
             }
             Input::Instruct { token, instruction } => {
                 effects.reply(token, self.on_instruction(&instruction).map(|()| Outcome::Done));
@@ -203,7 +205,7 @@ impl ProcessReplica {
                 self.wants_snapshot |= self.node.hello.has(ProcessFeature::Snapshots)
             }
             _ if !self.node.leads() => return Err(Refusal::NotLeader { leader: self.node.leader() }),
-            // The fault `rival_campaign` asks every system for a transfer.
+            // Ignore a transfer that the node doesn't support. The fault `rival_campaign` asks every system for one.
             Instruction::TransferLeadership(_) if !self.node.hello.has(ProcessFeature::Transfers) => {}
             Instruction::TransferLeadership(to) => self.node.send(&NodeInput::Transfer { to: to.get() }),
             Instruction::StepDown => self.node.send(&NodeInput::StepDown),
@@ -229,11 +231,14 @@ impl ProcessReplica {
     fn offer_snapshot_if_due(&mut self, effects: &mut Effects<Self>) -> Result<(), Violation> {
         let index = self.service.applied();
         let disk = &self.node.disk;
-        let since = index.0.saturating_sub(self.last_snapshot.0);
+        let entries_since_snapshot = index.0.saturating_sub(self.last_snapshot.0);
         let is_due = self.wants_snapshot
-            || self.config.snapshot_interval.is_some_and(|interval| interval.get() <= since);
+            || self.config.snapshot_interval.is_some_and(|interval| interval.get() <= entries_since_snapshot);
+        if !is_due || entries_since_snapshot == 0 {
+            return Ok(());
+        }
         // If the entry has no term, the node removed an applied entry. The checkers report that.
-        let Some(term) = disk.term(index).filter(|_| is_due && 0 < since) else { return Ok(()) };
+        let Some(term) = disk.term(index) else { return Ok(()) };
         let compacted = index.0.saturating_sub(self.config.trailing_entries).max(disk.base().index.0);
         let membership = disk.membership_before(index.next()).expect("a running node has a snapshot").into();
         let data = Data(self.service.encode());

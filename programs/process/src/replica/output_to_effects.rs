@@ -35,11 +35,11 @@ impl ProcessReplica {
         if outputs.is_empty() {
             return Ok(());
         }
-        let is_only_reply = outputs.iter().all(|output| {
+        let only_sends_messages = outputs.iter().all(|output| {
             output.reads.is_empty() && output.writes.iter().all(|record| self.repeats_term_and_vote(record))
         });
         let chain_length = match received {
-            Some(message) if is_only_reply => self.extend_chain(message)?,
+            Some(message) if only_sends_messages => self.extend_chain(message)?,
             _ => Rc::default(),
         };
         for (position, output) in outputs.into_iter().enumerate() {
@@ -168,6 +168,7 @@ impl ProcessReplica {
         let only_adds_requests = matches!(&write, Write::Append(entries)
             if self.last_configuration < entries[0].id.index && entries.iter().all(|entry| entry.membership.is_none()));
         self.node.disk.write(write.clone());
+        // Search the log for its last configuration only if this write may have changed it.
         if !only_adds_requests && !matches!(write, Write::HardState(_)) {
             self.last_configuration = self.node.disk.last_configuration();
         }
@@ -194,25 +195,29 @@ impl ProcessReplica {
                 self.config.id
             ).about(&[&self.config.id, &index]);
             effects.violation.get_or_insert(rule::LOG_IS_WRITTEN.violation(None, detail));
-            let unfit = if index < first {
-                usize::try_from(first.0 - index.0).unwrap_or(usize::MAX)
+            if index < first {
+                let covered_by_snapshot = usize::try_from(first.0 - index.0).unwrap_or(usize::MAX);
+                entries.drain(..covered_by_snapshot.min(entries.len()));
             } else {
-                usize::MAX
-            };
-            entries.drain(..unfit.min(entries.len()));
+                // They would leave a gap in the log.
+                entries.clear();
+            }
             index = index.clamp(first, end);
         }
         if entries.is_empty() {
             return Ok(Write::Truncate { after: index.previous() });
         }
         let is_late = |entry: &EntryJson| self.node.dropped_proposals.contains(&entry.data.0);
-        if self.node.leads() && entries.iter().skip((end.0 - index.0) as usize).any(is_late) {
+        let overwritten_count = (end.0 - index.0) as usize;
+        if self.node.leads() && entries.iter().skip(overwritten_count).any(is_late) {
             return Err(self.invalid("it appends the data of an earlier `propose`; append that at once, or declare `late_proposals`"));
         }
         let entry = |(index, json): (u64, EntryJson)| {
-            let membership =
-                json.membership.map(|json| self.node.nodes.membership(&json).map(Box::new)).transpose();
-            let membership = membership.map_err(|mistake| self.invalid(&mistake))?;
+            let mut membership = None;
+            if let Some(json) = &json.membership {
+                let checked = self.node.nodes.membership(json).map_err(|mistake| self.invalid(&mistake))?;
+                membership = Some(Box::new(checked));
+            }
             Ok(Entry { id: EntryId::new(json.term.0, index), data: json.data.0, membership })
         };
         (index.0..).zip(entries).map(entry).collect::<Result<_, _>>().map(Write::Append)
