@@ -69,8 +69,8 @@ impl DeterminismCheck for ProcessSystem {
     fn first_difference(&self, scenario: &Scenario, seed: u64, settings: Settings<'_>) -> Option<String> {
         self.programs().zip([Version::New, Version::Old]).find_map(|(program, version)| {
             let (_, _, transcript) =
-                self.run_with_transcript((version, TRANSCRIPT_BYTES_MAX), scenario, seed, settings);
-            let failure = program.compare(&answered(transcript)).err()?;
+                self.run_with_transcript(version, TRANSCRIPT_BYTES_MAX, scenario, seed, settings);
+            let failure = program.compare(&without_unanswered_input(transcript)).err()?;
             Some(self.naming(program, failure).into_text())
         })
     }
@@ -118,20 +118,25 @@ impl ProcessSystem {
         result: Result<(), DeterminismFailure>,
         transcript: &[Exchange],
     ) -> Result<(), DeterminismFailure> {
-        result.or_else(|failure| self.compare_second_process(transcript)?.map_or(Ok(()), |_| Err(failure)))
+        let Err(failure) = result else { return Ok(()) };
+        match self.compare_second_process(transcript)? {
+            Some(_) => Err(failure),
+            // The process fails to reset, which every run reports anyway.
+            None => Ok(()),
+        }
     }
 
     /// Replays a server's transcript, with a new process for each start of a host.
     fn compare_starts(&self, transcript: &[Exchange]) -> Result<(), DeterminismFailure> {
         let mut children = SortedMap::new();
-        let mut reset = None;
+        let mut host_just_reset = None;
         for (position, exchange) in transcript.iter().enumerate() {
             let failure = |violation| DeterminismFailure::no_output("a second process", position, &violation);
             let input: Value = serde_json::from_str(&exchange.input).unwrap_or_default();
             // A `start` that follows `reset` goes to the same process.
-            let is_reused = reset == Some(exchange.node);
-            reset = (input["type"] == "reset").then_some(exchange.node);
-            if let Some(seed) = input["seed"].as_u64().filter(|_| !is_reused) {
+            let is_reused = host_just_reset == Some(exchange.node);
+            host_just_reset = (input["type"] == "reset").then_some(exchange.node);
+            if !is_reused && let Some(seed) = input["seed"].as_u64() {
                 children.insert(
                     exchange.node,
                     self.pool.start_for_host(&self.hello, seed as u32).map_err(failure)?,
@@ -223,7 +228,9 @@ impl ProcessSystem {
 
     pub fn sample_transcript(&self) -> Vec<Exchange> {
         let settings = Settings::of(&self.description.declaration);
-        answered(self.run_with_transcript((Version::New, SAMPLE_BYTES_MAX), &self.sample(), 0, settings).2)
+        let (_, _, transcript) =
+            self.run_with_transcript(Version::New, SAMPLE_BYTES_MAX, &self.sample(), 0, settings);
+        without_unanswered_input(transcript)
     }
 
     /// A short scenario with clients, snapshots and a restart, as far as the system supports them.
@@ -249,7 +256,7 @@ impl ProcessSystem {
 
 /// Drops the transcript's last input if it caused an internal error, or got no output. Each replay would wait for that
 /// output again.
-fn answered(mut transcript: Vec<Exchange>) -> Vec<Exchange> {
+fn without_unanswered_input(mut transcript: Vec<Exchange>) -> Vec<Exchange> {
     transcript.pop_if(|last| last.output.as_ref().is_none_or(|line| internal_error_in(line).is_some()));
     transcript
 }
@@ -268,10 +275,10 @@ fn compare_nodes_alone(child: &mut Child, transcript: &[Exchange]) -> Result<(),
     blame(SHARED_STATE, transcript, differences.into_iter().min())
 }
 
+/// Fails with this `cause` if there is a difference.
 fn blame(cause: &str, transcript: &[Exchange], difference: Difference) -> Result<(), DeterminismFailure> {
-    difference.map_or(Ok(()), |(position, output)| {
-        Err(DeterminismFailure::Differs(describe(cause, transcript, position, &output)))
-    })
+    let Some((position, output)) = difference else { return Ok(()) };
+    Err(DeterminismFailure::Differs(describe(cause, transcript, position, &output)))
 }
 
 /// Sends the selected inputs, and returns the first difference. `part` names this part of the check in errors.

@@ -210,21 +210,26 @@ impl ProcessSystem {
     /// The lines of a run, without `hello` and `reset`. A transcript has no line of an old program.
     pub fn transcript(&self, scenario: &Scenario, seed: u64) -> Vec<Exchange> {
         let settings = Settings::of(&self.description.declaration);
-        self.run_with_transcript((Version::New, TRANSCRIPT_BYTES_MAX), scenario, seed, settings).2
+        let (_, _, transcript) =
+            self.run_with_transcript(Version::New, TRANSCRIPT_BYTES_MAX, scenario, seed, settings);
+        transcript
     }
 
     /// Makes a run and returns the lines that were exchanged with one version of the program. An internal error ends
     /// such a run as a violation.
     fn run_with_transcript(
         &self,
-        (version, bytes_max): (Version, usize),
+        version: Version,
+        bytes_max: usize,
         scenario: &Scenario,
         seed: u64,
         settings: Settings<'_>,
     ) -> (RunReport, Recording, Vec<Exchange>) {
-        // A transcript outlasts its run, and the shared extents of its disks do not.
+        // Turn shared extents off, because a transcript outlasts its run and they do not.
         let mut declaration = settings.declaration.clone();
-        declaration.server.iter_mut().for_each(|server| server.has_shared_extents = false);
+        if let Some(server) = &mut declaration.server {
+            server.has_shared_extents = false;
+        }
         let settings = Settings { declaration: &declaration, ..settings };
         let connection = self.connect(scenario, Placement::OneProcess).with_transcript(version, bytes_max);
         let connection = Rc::new(RefCell::new(connection));
@@ -299,7 +304,10 @@ impl ProcessSystem {
         if again.fingerprint != plain_report.fingerprint {
             return marked;
         }
-        self.code_observer.iter().for_each(|observer| observer.use_copies_in(None));
+        // The breakpoints have changed the run, so the rest of the sweep goes without them.
+        if let Some(observer) = &self.code_observer {
+            observer.use_copies_in(None);
+        }
         plain
     }
 
@@ -313,17 +321,20 @@ impl ProcessSystem {
     ) -> (RunReport, Recording) {
         // A failure is recorded in a new process, as `replay` would run it. If it depends on state from earlier runs,
         // the two runs then differ.
-        let is_new = settings.options.record
+        let needs_new_process = settings.options.record
             && settings.options.details
             && matches!(settings.process_use, ProcessUse::NewToRecord);
-        let placement = if is_new { Placement::NewProcess } else { Placement::OneProcess };
-        let cached =
-            if is_new { None } else { self.run_with_checkpoints(copies.clone(), scenario, random, settings) };
-        cached.unwrap_or_else(|| {
-            let mut connection = self.connect(scenario, placement);
-            connection.marked_copies = copies.filter(|_| settings.collects_features);
-            self.run(connection, scenario, random, settings)
-        })
+        if !needs_new_process
+            && let Some(result) = self.run_with_checkpoints(copies.clone(), scenario, random, settings)
+        {
+            return result;
+        }
+        let placement = if needs_new_process { Placement::NewProcess } else { Placement::OneProcess };
+        let mut connection = self.connect(scenario, placement);
+        if settings.collects_features {
+            connection.marked_copies = copies;
+        }
+        self.run(connection, scenario, random, settings)
     }
 
     /// Makes a run that skips the steps which it has in common with earlier ones. Returns `None` if the hosts cannot be
@@ -354,9 +365,9 @@ impl ProcessSystem {
     fn connect(&self, scenario: &Scenario, placement: Placement) -> Connection {
         let mut connection = Connection::new(&self.pool, &self.hello, scenario.cluster.servers(), placement);
         connection.reuses_hosts = scenario.host_shortcuts;
-        match self.old.as_ref().filter(|_| scenario.has_old_version()) {
-            Some(old) => connection.with_old_program(&old.pool, &old.hello),
-            None => connection,
+        match &self.old {
+            Some(old) if scenario.has_old_version() => connection.with_old_program(&old.pool, &old.hello),
+            _ => connection,
         }
     }
 
@@ -368,9 +379,9 @@ impl ProcessSystem {
         settings: Settings<'_>,
     ) -> (RunReport, Recording) {
         // A server's outputs are not kept, because they lack its log unless the run is recorded.
-        let keeps =
+        let keeps_outputs =
             matches!(settings.process_use, ProcessUse::KeepOutputs { .. }) && self.hello.server.is_none();
-        connection.log = keeps.then(Default::default);
+        connection.log = keeps_outputs.then(Default::default);
         let connection = Rc::new(RefCell::new(connection));
         let result = self.run_on(&connection, scenario, random, settings);
         if let Some(text) = &connection.borrow().internal_error {
@@ -408,10 +419,11 @@ impl ProcessSystem {
             // Only the search of a sweep keeps outputs.
             self.time_spent.add(meter.times, !matches!(settings.process_use, ProcessUse::KeepOutputs { .. }));
         }
-        let inputs = connection.inputs.iter().map(std::path::Path::new);
-        inputs
-            .filter(|path| !self.description.has_in_image(path))
-            .for_each(seaworthy_search::files::note_input);
+        for path in connection.inputs.iter().map(std::path::Path::new) {
+            if !self.description.has_in_image(path) {
+                seaworthy_search::files::note_input(path);
+            }
+        }
         self.note_lookups(&connection.lookups, start);
         recording.inputs = std::mem::take(&mut connection.inputs);
         ServerRecording::of_mut(&mut recording).lookups = std::mem::take(&mut connection.lookups);

@@ -69,7 +69,9 @@ pub(super) fn combined(old: &Hello, new: &Hello) -> Result<Hello, String> {
     let old_roles = old_json.get_mut("roles").and_then(Value::as_array_mut).into_iter().flatten();
     for (old, new) in old_roles.filter_map(Value::as_object_mut).zip(list(&json["roles"])) {
         old.remove("deployment");
-        old.extend(new.get("deployment").map(|it| ("deployment".into(), it.clone())));
+        if let Some(deployment) = new.get("deployment") {
+            old.insert("deployment".into(), deployment.clone());
+        }
     }
     for (path, rule) in RULES {
         let (parent, name) = path.rsplit_once('/').expect("a path begins with a slash");
@@ -94,9 +96,12 @@ pub(super) fn combined(old: &Hello, new: &Hello) -> Result<Hello, String> {
             old.recovery_time.max(new.recovery_time).map(|time| time.0 / 1_000).into();
         let mut common = super::workloads::by_name(&json["server"]["workloads"]).expect("it has been parsed");
         common.retain(|name, _| {
-            new.workloads.iter().any(|it| it.kind().name() == *name && old.workloads.contains(it))
+            new.workloads
+                .iter()
+                .any(|workload| workload.kind().name() == *name && old.workloads.contains(workload))
         });
-        if common.is_empty() && !(old.workloads.is_empty() && new.workloads.is_empty()) {
+        let either_has_workloads = !old.workloads.is_empty() || !new.workloads.is_empty();
+        if either_has_workloads && common.is_empty() {
             return Err("none of their `workloads` are declared identically".into());
         }
         json["server"]["workloads"] = common.into();
@@ -165,10 +170,11 @@ fn cluster_sizes(old: &Hello, new: &Hello) -> Result<Vec<u64>, String> {
             sizes.push(*size);
         }
     }
-    match declared.is_empty() || sizes.iter().any(|size| 1 < *size || new.server.is_some()) {
-        true => Ok(sizes),
-        false => Err("they have no `cluster_sizes` above 1 in common".into()),
+    let has_usable_size = sizes.iter().any(|size| 1 < *size || new.server.is_some());
+    if !declared.is_empty() && !has_usable_size {
+        return Err("they have no `cluster_sizes` above 1 in common".into());
     }
+    Ok(sizes)
 }
 
 fn widest_timeouts(old: &Value, new: &Value) -> Value {

@@ -56,11 +56,14 @@ pub fn convert(arguments: &Conversion<'_>, warn: &dyn Fn(&str)) -> Result<Conver
     let mut project = reading::read(arguments.compose, warn)?;
     let secrets = RefCell::new(Secrets::extract(&mut project));
     let secrets_file = secrets::file_for(path);
-    let suite = arguments.suite.map(|argument| suite::add(&mut project, argument)).transpose()?;
+    let suite = match arguments.suite {
+        Some(argument) => Some(suite::add(&mut project, argument)?),
+        None => None,
+    };
     let folder = (path.with_file_name(".").canonicalize())
         .map_err(|error| format!("cannot create {}: {error}", path.display()))?;
     let mut remarks = Remarks::default();
-    let text = system_file(&project, suite.as_ref(), (&secrets, &secrets_file), &folder, &mut remarks);
+    let text = system_file(&project, suite.as_ref(), &secrets, &secrets_file, &folder, &mut remarks);
     let secrets = secrets.into_inner().text();
     if let Some(refusal) = remarks.refusal() {
         return Err(refusal);
@@ -88,7 +91,8 @@ fn check_loading(path: &Path, folder: &Path, text: &str, secrets: Option<&str>) 
 fn system_file(
     project: &Project,
     suite: Option<&Suite>,
-    (secrets, secrets_file): (&RefCell<Secrets>, &Path),
+    secrets: &RefCell<Secrets>,
+    secrets_file: &Path,
     folder: &Path,
     remarks: &mut Remarks,
 ) -> String {
@@ -103,7 +107,9 @@ fn system_file(
     for (name, _) in project.services.iter().filter(|(_, service)| service.count() == 0) {
         remarks.leave_out(name, "a service with 0 replicas");
     }
-    if 1 < BTreeSet::from_iter(project.running().flat_map(|(_, service)| service.networks.keys())).len() {
+    let used_networks =
+        BTreeSet::from_iter(project.running().flat_map(|(_, service)| service.networks.keys()));
+    if 1 < used_networks.len() {
         remarks
             .note(&project.name, "all networks are merged into one, so every service can reach every other");
     }
@@ -119,15 +125,17 @@ fn system_file(
     let roles = String::from_iter(project.running().map(|(name, service)| {
         let quote_name = |text: &str| secrets.borrow_mut().quoted_name(name, service, text);
         let output = Output { folder, quote_name: &quote_name };
-        roles::role(project, name, suite.filter(|it| it.service == *name), output, remarks)
+        roles::role(project, name, suite.filter(|suite| suite.service == *name), output, remarks)
     }));
-    let secrets_file = secrets.borrow().text().map(|_| secrets_file);
+    let secrets_line = if secrets.borrow().text().is_some() {
+        format!("secrets = {}\n", quoted(&secrets_file.to_string_lossy()))
+    } else {
+        String::new()
+    };
     format!(
         "name = {}\nroot = \"{IMAGES}\"\n{}{}{}",
         quoted(&project.name),
-        String::from_iter(
-            secrets_file.map(|file| format!("secrets = {}\n", quoted(&file.to_string_lossy())))
-        ),
+        secrets_line,
         faults::OF_FILE,
         roles
     )

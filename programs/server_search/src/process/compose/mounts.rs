@@ -69,9 +69,9 @@ fn note_nested_binds(project: &Project, name: &str, volume: &Volume, folder: &Pa
             continue;
         };
         let other_path = real_path(other_source);
-        if volume.read_only && other.read_only
-            || !path.starts_with(&other_path) && !other_path.starts_with(&path)
-        {
+        let are_both_read_only = volume.read_only && other.read_only;
+        let are_nested = path.starts_with(&other_path) || other_path.starts_with(&path);
+        if are_both_read_only || !are_nested {
             continue;
         }
         // Both services get the same note, in whichever order they come.
@@ -87,7 +87,7 @@ fn note_nested_binds(project: &Project, name: &str, volume: &Volume, folder: &Pa
 }
 
 fn bind_source(volume: &Volume) -> Option<&str> {
-    volume.source.as_deref().filter(|_| volume.kind == "bind" && !is_time_zone(volume))
+    if volume.kind == "bind" && !is_time_zone(volume) { volume.source.as_deref() } else { None }
 }
 
 /// The path without symbolic links, as far as it exists.
@@ -123,7 +123,7 @@ fn inline_file(project: &Project, declared: &Value, file: &FileUse) -> Result<St
 
 /// Whether a service can keep data in one of its volumes or bind mounts.
 pub(super) fn has_writable_mount(service: &Service) -> bool {
-    service.volumes.iter().any(|it| it.kind != "tmpfs" && !it.read_only && !is_time_zone(it))
+    service.volumes.iter().any(|volume| volume.kind != "tmpfs" && !volume.read_only && !is_time_zone(volume))
 }
 
 fn is_time_zone(volume: &Volume) -> bool {
@@ -148,13 +148,7 @@ fn content(
     };
     let is_same = |other: &&Volume| other.source == volume.source;
     let mounts_twice = |service: &Service| 1 < service.volumes.iter().filter(is_same).count();
-    let users = Vec::from_iter(
-        project
-            .running()
-            .filter_map(|(_, service)| Some((service.count(), service.volumes.iter().find(is_same)?))),
-    );
-    let is_shared = 1 < users.iter().map(|(count, _)| count).sum::<u32>()
-        && users.iter().any(|(_, other)| !other.read_only);
+    let is_shared = shares_writes(project, volume);
     let path = Path::new(source);
     let shown = relative(source, output.folder);
     let content = if volume.kind == "volume" {
@@ -174,7 +168,7 @@ fn content(
         ));
     } else if ["/dev", "/proc", "/sys"].iter().any(|top| path.starts_with(top)) {
         return Err(format!("a simulated host cannot access the real machine's {source}"));
-    } else if !path.exists() || is_shared && path.read_dir().is_ok_and(|mut names| names.next().is_none()) {
+    } else if !path.exists() || (is_shared && is_empty_folder(path)) {
         // Docker would create a missing folder.
         remarks.note(name, format!("{shown} is missing or empty, so a volume takes its place"));
         new_volume(&shown, output)
@@ -195,10 +189,32 @@ fn content(
     Ok(content)
 }
 
-/// The `volume` key for a new volume, whose name is derived from `path`.
+/// Whether several containers mount the source of this volume, and at least one of them may write to it.
+fn shares_writes(project: &Project, volume: &Volume) -> bool {
+    let mut containers = 0;
+    let mut has_writer = false;
+    for (_, service) in project.running() {
+        if let Some(mount) = service.volumes.iter().find(|other| other.source == volume.source) {
+            containers += service.count();
+            has_writer |= !mount.read_only;
+        }
+    }
+    1 < containers && has_writer
+}
+
+fn is_empty_folder(path: &Path) -> bool {
+    path.read_dir().is_ok_and(|mut names| names.next().is_none())
+}
+
+/// The `volume` key for a new volume. Its name is the end of `path`, followed by six digits of its hash.
 fn new_volume(path: &str, output: Output<'_>) -> String {
+    const PATH_BYTES_MAX: usize = 40;
     let words = path.replace(|c: char| !c.is_ascii_alphanumeric(), "-");
-    let name = format!("{}-{:06x}", &words[words.len().saturating_sub(40)..], xxh3_64(path.as_bytes()) >> 40);
+    let name = format!(
+        "{}-{:06x}",
+        &words[words.len().saturating_sub(PATH_BYTES_MAX)..],
+        xxh3_64(path.as_bytes()) >> 40
+    );
     format!("volume = {}", (output.quote_name)(name.trim_start_matches('-')))
 }
 

@@ -19,7 +19,7 @@ pub(super) fn is_server(service: &Service) -> bool {
         || service
             .volumes
             .iter()
-            .any(|it| FOLDERS.iter().any(|folder| Path::new(&it.target).starts_with(folder)));
+            .any(|volume| FOLDERS.iter().any(|folder| Path::new(&volume.target).starts_with(folder)));
     repository == Some("postgres")
         || program.is_some_and(|program| program == "postgres")
         || is_set_up_like_server(service) && (has_data || check == Some("pg_isready"))
@@ -41,10 +41,9 @@ fn is_set_up_like_server(service: &Service) -> bool {
 /// none of its own.
 pub(super) fn is_plain_server(service: &Service) -> bool {
     let words = service.command.as_deref().unwrap_or_default();
-    is_server(service)
-        && service.entrypoint.is_none()
-        && words.first().is_none_or(|first| first == "postgres" || first.starts_with('-'))
-        && !words
-            .iter()
-            .any(|word| word.starts_with("-p") || word.contains("port=") || word.contains("config"))
+    let runs_usual_program = service.entrypoint.is_none()
+        && words.first().is_none_or(|first| first == "postgres" || first.starts_with('-'));
+    let may_change_port =
+        words.iter().any(|word| word.starts_with("-p") || word.contains("port=") || word.contains("config"));
+    is_server(service) && runs_usual_program && !may_change_port
 }

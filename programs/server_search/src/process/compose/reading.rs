@@ -29,8 +29,8 @@ pub(super) fn read(files: &[PathBuf], warn: &dyn Fn(&str)) -> Result<Project, St
     if 1 < files.len() && files.iter().any(|file| file == Path::new("-")) {
         return Err("`--compose -` cannot be combined with other files".into());
     }
-    let needs_compose =
-        1 < files.len() || first != Path::new("-") && !json.trim_ascii_start().starts_with(b"{");
+    let is_output_of_compose = first == Path::new("-") || json.trim_ascii_start().starts_with(b"{");
+    let needs_compose = 1 < files.len() || !is_output_of_compose;
     if needs_compose {
         let (resolved, warnings) = resolve(files, &[], None)?;
         json = resolved;
@@ -100,12 +100,12 @@ fn content(path: &Path) -> io::Result<Vec<u8>> {
     decode_text(&bytes).map(String::into_bytes).map_err(io::Error::other)
 }
 
-/// Runs `docker compose config`, and returns its JSON and its warnings. `further` is the content of an additional
+/// Runs `docker compose config`, and returns its JSON and its warnings. `extra_file` is the content of an additional
 /// compose file.
 fn resolve(
     files: &[PathBuf],
     options: &[&str],
-    further: Option<&Value>,
+    extra_file: Option<&Value>,
 ) -> Result<(Vec<u8>, Vec<String>), String> {
     // Docker may be installed without Compose.
     let is_installed = |(program, words): &(&str, &[&str])| {
@@ -118,8 +118,11 @@ fn resolve(
     )?;
     let mut command = Command::new(program);
     command.args(words).args(files.iter().flat_map(|file| [Path::new("-f"), file]));
-    command.args(further.iter().flat_map(|_| ["-f", "-"])).args(["config", "--format", "json"]).args(options);
-    let output = output_of(&mut command, &further.map(Value::to_string).unwrap_or_default())
+    if extra_file.is_some() {
+        command.args(["-f", "-"]);
+    }
+    command.args(["config", "--format", "json"]).args(options);
+    let output = output_of(&mut command, &extra_file.map(Value::to_string).unwrap_or_default())
         .map_err(|error| format!("cannot start {program}: {error}"))?;
     let lines = messages(&String::from_utf8_lossy(&output.stderr));
     if !output.status.success() {

@@ -70,10 +70,13 @@ impl Remarks {
 }
 
 fn section(title: &str, remarks: &ByText) -> Vec<String> {
+    if remarks.is_empty() {
+        return Vec::new();
+    }
     let lines = remarks.iter().map(|(text, services)| {
         printable(&format!("  {}: {text}", Vec::from_iter(services.iter().cloned()).join(", ")), LINE_MAX)
     });
-    (!remarks.is_empty()).then(|| title.to_owned()).into_iter().chain(lines).collect()
+    std::iter::once(title.to_owned()).chain(lines).collect()
 }
 
 /// The reason why a key with this value cannot be converted, or `None` if it can just be dropped.

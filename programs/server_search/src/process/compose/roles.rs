@@ -33,12 +33,14 @@ pub(super) fn role(
     remarks.on_other_keys(name, service);
     let mut dependents = project.running().filter_map(|(_, other)| other.depends_on.get(name));
     let is_job = dependents.any(|dependency| dependency.condition == Condition::Completed);
-    let mut addresses = service.networks.values().flatten().filter_map(|it| it.ipv4_address.as_deref());
+    let mut addresses =
+        service.networks.values().flatten().filter_map(|network| network.ipv4_address.as_deref());
     let aliases = Vec::from_iter(aliases(project, name).into_iter().map(output.quote_name));
     let mounts = mounts::mounts(project, name, output, remarks);
-    // No fault ends the node of a suite anyway.
+    // A suite needs no `unsupported_faults`, because no fault ends its node anyway.
     let faults = if suite.is_some() { BTreeSet::new() } else { faults::of_role(name, service, remarks) };
-    let hooks = Vec::from_iter(service.post_start.iter().map(|it| hook(name, it, output, remarks)));
+    let hooks =
+        Vec::from_iter(service.post_start.iter().map(|declared| hook(name, declared, output, remarks)));
     let role = project.role_name(name);
     if role != name {
         remarks.note(
@@ -51,12 +53,13 @@ pub(super) fn role(
     let is_unset =
         |name: &&String| service.environment[*name].is_none() && !HOST_VARIABLES.contains(&name.as_str());
     let unset = Vec::from_iter(service.environment.keys().filter(is_unset));
+    // The role's keys, in the order in which they are written. A key whose value is `None` is left out.
     let keys = [
         ("name", Some(quoted(&role))),
         ("count", Some(service.count().to_string())),
         ("image", Some((output.quote_name)(&project.saved_image(name)))),
         ("suite", suite.map(|_| "true".into())),
-        ("start", suite.and_then(|it| it.script.as_deref()).map(quoted)),
+        ("start", suite.and_then(|suite| suite.script.as_deref()).map(quoted)),
         ("entrypoint", service.entrypoint.as_ref().map(texts)),
         ("command", service.command.as_ref().map(texts)),
         ("user", text(&service.user, output)),
@@ -71,7 +74,7 @@ pub(super) fn role(
         ("mounts", (!mounts.is_empty()).then(|| list(&mounts))),
         ("after", after(project, name, remarks)),
         ("post_start", (!hooks.is_empty()).then(|| list(&hooks))),
-        ("ready", suite.map_or_else(|| ready(name, service, remarks), |_| None).map(texts)),
+        ("ready", if suite.is_some() { None } else { ready(name, service, remarks).map(texts) }),
         ("ready_timeout", ready_timeout(name, service, remarks)),
         ("job", is_job.then(|| "true".into())),
         ("restart", restart(name, service, remarks).filter(|_| suite.is_none())),
@@ -131,8 +134,11 @@ fn restart(name: &str, service: &Service, remarks: &mut Remarks) -> Option<Strin
         })
         .ok()?;
     if let Some(deployed) = &service.deploy.restart_policy {
-        let has_idle_limit = 0 < deployed.max_attempts && policy.limit().is_none();
-        for key in deployed.other.keys().map(String::as_str).chain(has_idle_limit.then_some("max_attempts")) {
+        let mut unused_keys = Vec::from_iter(deployed.other.keys().map(String::as_str));
+        if 0 < deployed.max_attempts && policy.limit().is_none() {
+            unused_keys.push("max_attempts");
+        }
+        for key in unused_keys {
             remarks.leave_out(name, format!("`deploy.restart_policy.{key}`"));
         }
     }
@@ -141,7 +147,12 @@ fn restart(name: &str, service: &Service, remarks: &mut Remarks) -> Option<Strin
 
 fn aliases<'a>(project: &'a Project, name: &'a str) -> BTreeSet<&'a str> {
     let service = &project.services[name];
-    let own = service.networks.values().flatten().flat_map(|it| &it.aliases).chain(&service.container_name);
+    let own = service
+        .networks
+        .values()
+        .flatten()
+        .flat_map(|network| &network.aliases)
+        .chain(&service.container_name);
     let links = project.running().flat_map(|(_, other)| &other.links);
     let linked = links.filter_map(|link| link.strip_prefix(name)?.strip_prefix(':'));
     own.map(String::as_str)

@@ -63,9 +63,10 @@ impl Secrets {
 
     /// Formats a name or a path of a service as TOML, or a reference if it contains a value that Compose has filled in.
     pub(super) fn quoted_name(&mut self, name: &str, service: &Service, text: &str) -> String {
-        match service.filled_in.iter().any(|value| text.contains(value)) {
-            true => quoted(&self.reference(&format!("{name}.name"), text)),
-            false => quoted(text),
+        if service.filled_in.iter().any(|value| text.contains(value)) {
+            quoted(&self.reference(&format!("{name}.name"), text))
+        } else {
+            quoted(text)
         }
     }
 
@@ -78,20 +79,27 @@ impl Secrets {
     /// Replaces the secret values in a service's environment and commands with references to the secrets file.
     fn extract_from_service(&mut self, name: &str, service: &mut Service, source: Option<&Source>) {
         let written = source.map_or(&Value::Null, |source| &source.model["services"][name]);
+        // Each environment and each command is paired with what the compose files say in its place.
         let mut environments = vec![(&mut service.environment, &written["environment"])];
         let mut commands = Vec::new();
         for (position, hook) in service.post_start.iter_mut().enumerate() {
             environments.push((&mut hook.environment, &written["post_start"][position]["environment"]));
             commands.push((&mut hook.command[..], &written["post_start"][position]["command"]));
         }
-        commands.extend(service.entrypoint.as_deref_mut().zip(Some(&written["entrypoint"])));
-        commands.extend(service.command.as_deref_mut().zip(Some(&written["command"])));
+        if let Some(entrypoint) = service.entrypoint.as_deref_mut() {
+            commands.push((entrypoint, &written["entrypoint"]));
+        }
+        if let Some(command) = service.command.as_deref_mut() {
+            commands.push((command, &written["command"]));
+        }
         // The first word of a health check is CMD or CMD-SHELL, which Compose adds to a string.
         let check = match &written["healthcheck"]["test"] {
             Value::Array(words) => json!(words.get(1..)),
             script => json!([script]),
         };
-        commands.extend(service.healthcheck.test.get_mut(1..).zip(Some(&check)));
+        if let Some(words) = service.healthcheck.test.get_mut(1..) {
+            commands.push((words, &check));
+        }
         for (environment, written) in environments {
             for (variable, value) in environment {
                 let Some(value) = value.as_mut().filter(|value| !value.is_empty()) else { continue };
@@ -114,14 +122,15 @@ impl Secrets {
     /// Replaces only what Compose has filled in, so that the rest of a script stays readable. A text that doesn't fit its template
     /// is replaced as a whole.
     fn with_references(&mut self, name: &str, text: &str, template: Option<&str>) -> String {
-        let Some((template, values)) = template.and_then(|it| Some((it, filled_holes(it, text)?))) else {
-            return self.reference(name, text);
-        };
+        let Some(template) = template else { return self.reference(name, text) };
+        let Some(values) = filled_holes(template, text) else { return self.reference(name, text) };
         let mut values = values.into_iter();
         let mut result = String::new();
         for literal in template.split(HOLE) {
             result += &self.without_secret_words(name, literal);
-            result.extend(values.next().map(|value| self.reference(name, value)));
+            if let Some(value) = values.next() {
+                result += &self.reference(name, value);
+            }
         }
         result
     }

@@ -28,7 +28,7 @@ impl Source {
     pub(super) fn variable(&self, environment: &Value, name: &str) -> Option<String> {
         let Some(pairs) = environment.as_array() else { return self.template(&environment[name]) };
         let own =
-            pairs.iter().rfind(|pair| pair.as_str().and_then(|it| it.split('=').next()) == Some(name))?;
+            pairs.iter().rfind(|pair| pair.as_str().and_then(|pair| pair.split('=').next()) == Some(name))?;
         Some(self.template(own)?.split_once('=')?.1.to_owned())
     }
 
@@ -95,10 +95,11 @@ fn braced(text: &str) -> Option<(&str, &str)> {
 
 /// Splits a text after the variable name with which it begins. The name is empty if there is none.
 fn split_after_name(text: &str) -> (&str, &str) {
-    let is_name = !text.starts_with(|first: char| first.is_ascii_digit());
-    text.split_at(
-        text.find(|it: char| !is_name || !it.is_ascii_alphanumeric() && it != '_').unwrap_or(text.len()),
-    )
+    if text.starts_with(|first: char| first.is_ascii_digit()) {
+        return ("", text);
+    }
+    let ends_name = |character: char| !character.is_ascii_alphanumeric() && character != '_';
+    text.split_at(text.find(ends_name).unwrap_or(text.len()))
 }
 
 /// The parts of `text` that stand in the holes of `template`, or `None` if the rest of the text doesn't match.

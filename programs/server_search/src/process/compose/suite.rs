@@ -43,7 +43,7 @@ pub(super) fn add(project: &mut Project, argument: &str) -> Result<Suite, String
         };
         let mut names =
             (1..).map(|number| if number == 1 { "suite".to_owned() } else { format!("suite-{number}") });
-        service = names.find(|it| !project.services.contains_key(it)).expect("the names never end");
+        service = names.find(|name| !project.services.contains_key(name)).expect("the names never end");
     }
     project.services.insert(service.clone(), suite);
     Ok(Suite { service, script: script.map(str::to_owned) })

@@ -27,6 +27,10 @@ const INPUTS_PER_INSTANT_MAX: usize = 2_000;
 
 /// After this many answers in a row, each further one takes time: a node may poll without a pause until a timer fires.
 const INSTANT_ANSWERS_MAX: u32 = 32;
+const SLOW_ANSWERS_PER_HEARTBEAT: u64 = 10;
+
+/// The seed of n1. The other nodes count up from it.
+const FIRST_SEED: u64 = 7;
 
 /// A check gives up only after both this many election timeouts and this many inputs per node. A node may have longer
 /// timeouts than it was told, or may count short ticks.
@@ -59,6 +63,13 @@ impl PendingInput {
     }
 }
 
+#[derive(Clone, Default)]
+struct Progress {
+    /// The position of the node's last step in [`Cluster::steps`].
+    last_step: usize,
+    record_count: usize,
+}
+
 pub(super) struct Cluster<'a> {
     pub(super) system: &'a ProcessSystem,
     connection: Connection,
@@ -68,8 +79,8 @@ pub(super) struct Cluster<'a> {
     pub(super) steps: Vec<Step>,
     /// Messages from and to these nodes do not arrive.
     pub(super) isolated: Vec<u64>,
-    /// For each node, the position of its last step and the number of its records.
-    progress: Vec<(usize, usize)>,
+    /// One entry for each node.
+    progress: Vec<Progress>,
     /// The inputs that follow from earlier outputs, in the order in which they are due, with that time.
     pending: VecDeque<(u64, PendingInput)>,
 }
@@ -101,7 +112,7 @@ impl<'a> Cluster<'a> {
             now: 0,
             steps: Vec::new(),
             isolated: Vec::new(),
-            progress: vec![(0, 0); voters as usize],
+            progress: vec![Progress::default(); voters as usize],
             pending: VecDeque::new(),
         }
     }
@@ -121,12 +132,18 @@ impl<'a> Cluster<'a> {
 
     /// The longest time that `count` election timeouts take.
     pub(super) fn election_timeouts(&self, count: u64) -> u64 {
-        count * self.timeouts()[2]
+        let [_, _, election_timeout_max] = self.timeouts();
+        count * election_timeout_max
+    }
+
+    pub(super) fn heartbeat_interval(&self) -> u64 {
+        let [heartbeat_interval, _, _] = self.timeouts();
+        heartbeat_interval
     }
 
     /// The last step of a node.
     pub(super) fn last(&self, node: u64) -> &Step {
-        &self.steps[self.progress[node as usize - 1].0]
+        &self.steps[self.progress[node as usize - 1].last_step]
     }
 
     pub(super) fn state(&self, node: u64) -> &Output {
@@ -146,7 +163,7 @@ impl<'a> Cluster<'a> {
 
     pub(super) fn start_nodes(&mut self) -> Result<(), String> {
         for node in self.nodes() {
-            self.start["seed"] = (6 + node).into();
+            self.start["seed"] = (FIRST_SEED + node - 1).into();
             self.send_example(node, "start", &self.start.clone())?;
         }
         Ok(())
@@ -171,8 +188,8 @@ impl<'a> Cluster<'a> {
         let mut next = Some(input);
         while let Some(PendingInput { node, fields, answers, .. }) = next.take() {
             let step = self.exchange(node, &fields)?;
-            let (last, count) = &mut self.progress[node as usize - 1];
-            *last = self.steps.len();
+            let Progress { last_step, record_count: count } = &mut self.progress[node as usize - 1];
+            *last_step = self.steps.len();
             *count += step.records().count();
             let answers = answers + 1;
             if step.records().next().is_some() && self.system.hello.has(ProcessFeature::Persisted) {
@@ -186,7 +203,8 @@ impl<'a> Cluster<'a> {
             }
             for (message, facts) in step.outputs.iter().flat_map(|output| &output.sends).zip(&step.sent) {
                 let to = facts.to.get();
-                if to == node || !self.isolated.contains(&node) && !self.isolated.contains(&to) {
+                let is_cut_off = self.isolated.contains(&node) || self.isolated.contains(&to);
+                if to == node || !is_cut_off {
                     let fields = format!(r#""type":"message","from":{node},"message":{}"#, message.json);
                     self.schedule(PendingInput { node: to, fields, from: Some(node), answers });
                 }
@@ -200,7 +218,7 @@ impl<'a> Cluster<'a> {
     /// Queues an input, so that no message overtakes another on the same link.
     fn schedule(&mut self, input: PendingInput) {
         let is_slow = input.from.is_some() && INSTANT_ANSWERS_MAX < input.answers;
-        let due = self.now + if is_slow { self.timeouts()[0] / 10 } else { 0 };
+        let due = self.now + if is_slow { self.heartbeat_interval() / SLOW_ANSWERS_PER_HEARTBEAT } else { 0 };
         let ahead =
             self.pending.iter().rfind(|(_, other)| (other.from, other.node) == (input.from, input.node));
         let due = ahead.map_or(due, |(other, _)| due.max(*other));
@@ -234,9 +252,11 @@ impl<'a> Cluster<'a> {
             );
         }
         Err(match self.steps[first + INPUTS_PER_INSTANT_MAX / 2..].iter().rfind(|step| step.is("timeout")) {
-            Some(step) => step.shows("expected a `timeout` to move the `deadline` to a time after `now`"),
-            None if last.is("persisted") => last.shows("expected the node to stop writing"),
-            None => last.shows("expected the nodes to stop answering each other"),
+            Some(step) => {
+                step.with_lines("expected a `timeout` to move the `deadline` to a time after `now`")
+            }
+            None if last.is("persisted") => last.with_lines("expected the node to stop writing"),
+            None => last.with_lines("expected the nodes to stop answering each other"),
         })
     }
 
@@ -254,6 +274,11 @@ impl<'a> Cluster<'a> {
             self.now = end;
         }
         Ok(is_done)
+    }
+
+    /// Runs for exactly this many microseconds.
+    pub(super) fn let_time_pass(&mut self, micros: u64) -> Result<(), String> {
+        self.run_for(micros, |_, _| false).map(drop)
     }
 
     /// Like `run_for`, but allows as much time as any Raft could need.

@@ -15,23 +15,29 @@ use serde_json::json;
 /// A measured time may differ from its setting by this factor, because libraries count ticks, or add up several timers.
 const TOLERANCE: u64 = 3;
 
+/// The `max_batch_entries` in the example of `start`.
+const BATCH_ENTRIES_MAX: u32 = 2;
+
+const MEASURED_HEARTBEATS: usize = 3;
+
 /// Lets a follower fall behind, so that the leader has more entries to send than fit into a message.
 pub(super) fn batch_size(cluster: &mut Cluster<'_>) -> Result<(), String> {
     if cluster.system.description.supports(FaultKind::Drop) {
         cluster.isolated = vec![cluster.follower()];
     }
-    for _ in 0..4 {
+    for _ in 0..2 * BATCH_ENTRIES_MAX {
         let leader = elect(cluster)?;
         cluster.send_example(leader, "propose", &new_proposal(cluster))?;
     }
     commit(cluster)?;
     let largest = |step: &Step| step.sent.iter().map(|message| message.entries).max().unwrap_or(0);
-    cluster.steps.iter().find(|step| 2 < largest(step)).map_or(Ok(()), |step| {
-        Err(step.shows(&format!(
-            "a message has {} entries, but the limit is 2: bugs that need small batches stay hidden",
-            largest(step)
-        )))
-    })
+    let Some(step) = cluster.steps.iter().find(|step| BATCH_ENTRIES_MAX < largest(step)) else {
+        return Ok(());
+    };
+    Err(step.with_lines(&format!(
+        "a message has {} entries, but the limit is 2: bugs that need small batches stay hidden",
+        largest(step)
+    )))
 }
 
 pub(super) fn no_op_entry(cluster: &mut Cluster<'_>) -> Result<(), String> {
@@ -66,23 +72,25 @@ pub(super) fn timeouts<const PERCENT: u64>(cluster: &mut Cluster<'_>) -> Result<
     let [heartbeat, min, max] = cluster.timeouts();
     cluster.start_nodes()?;
     let leader = elect(cluster)?;
-    for _ in 0..3 {
+    for _ in 0..MEASURED_HEARTBEATS {
         let since = cluster.now;
         let sends = |step: &Step| since < step.now && step.node == leader && !step.sent.is_empty();
         if !cluster.run_for(TOLERANCE * heartbeat, |_, new| new.iter().any(sends))? {
             let [silent, told] = [TOLERANCE * heartbeat, heartbeat].map(Span::micros);
             let text =
                 format!("the leader is silent for {silent}, but `heartbeat_interval` is {told}. {advice}");
-            return Err(cluster.last(leader).shows(&text));
+            return Err(cluster.last(leader).with_lines(&text));
         }
     }
     let since = cluster.now;
     let step = lose_leader(cluster, leader)?;
-    if (min.saturating_sub(heartbeat) / TOLERANCE..=max * TOLERANCE).contains(&(step.now - since)) {
+    // The follower's timer may have run for up to one heartbeat interval before the leader was isolated.
+    let plausible_waits = min.saturating_sub(heartbeat) / TOLERANCE..=max * TOLERANCE;
+    if plausible_waits.contains(&(step.now - since)) {
         return Ok(());
     }
     let [waited, min, max] = [step.now - since, min, max].map(Span::micros);
-    Err(step.shows(&format!(
+    Err(step.with_lines(&format!(
         "a follower campaigns after {waited} without a leader, but the election timeout is {min} to {max}. {advice}"
     )))
 }
@@ -95,7 +103,7 @@ fn lose_leader<'a>(cluster: &'a mut Cluster<'_>, leader: u64) -> Result<&'a Step
     cluster.run_until(|_, new| new.iter().any(campaigns))?;
     let step = cluster.steps.iter().find(|step| campaigns(step));
     step.ok_or_else(|| {
-        cluster.last(cluster.follower()).shows("expected a follower to campaign when there is no leader")
+        cluster.last(cluster.follower()).with_lines("expected a follower to campaign when there is no leader")
     })
 }
 
@@ -106,7 +114,7 @@ fn elect_with(cluster: &mut Cluster<'_>, setting: &str, is_on: bool) -> Result<(
     cluster.start["settings"][setting] = is_on.into();
     cluster.start_nodes()?;
     elect(cluster)?;
-    cluster.run_for(2 * cluster.timeouts()[0], |_, _| false)?;
+    cluster.let_time_pass(2 * cluster.heartbeat_interval())?;
     Ok((is_on, elect(cluster)?))
 }
 
@@ -119,7 +127,7 @@ fn obeys(step: &Step, setting: &str, is_on: bool, acts_as_if_on: bool, does: &st
         }
         _ => return Ok(()),
     };
-    Err(step.shows(&format!("{does}, although `{setting}` is {advice}")))
+    Err(step.with_lines(&format!("{does}, although `{setting}` is {advice}")))
 }
 
 pub(super) fn pre_vote<const ON: bool>(cluster: &mut Cluster<'_>) -> Result<(), String> {
@@ -154,9 +162,10 @@ pub(super) fn commit_quorum(cluster: &mut Cluster<'_>) -> Result<(), String> {
         let commits = cluster
             .run_for(cluster.election_timeouts(2), |cluster, _| before < cluster.state(leader).commit.0)?;
         let has_appended = cluster.steps[asked..].iter().any(|step| step.appended().next().is_some());
-        if has_appended && commits != (reached == quorum) {
+        let should_commit = reached == quorum;
+        if has_appended && commits != should_commit {
             let does = if commits { "commits" } else { "does not commit" };
-            return Err(cluster.last(leader).shows(&format!(
+            return Err(cluster.last(leader).with_lines(&format!(
                 "the leader {does} an entry that {reached} of {voters} voters have, but the commit quorum is \
                  {quorum}. If this is by design, declare `quorums` in `hello`"
             )));
@@ -177,17 +186,17 @@ pub(super) fn removed_node(cluster: &mut Cluster<'_>) -> Result<(), String> {
     }
     let node = cluster.follower();
     change_membership(cluster)?;
-    cluster.run_for(cluster.timeouts()[0], |_, _| false)?;
+    cluster.let_time_pass(cluster.heartbeat_interval())?;
     let becomes = if cluster.system.hello.has(ProcessFeature::Learners) { "learner" } else { "voter" };
     let request =
         |_: &Cluster<'_>, leader| (leader, json!({"changes": [{"node": node, "becomes": becomes}]}));
-    let shows_it = |asked: &Step, step: &Step| {
+    let shows_node_as_member = |asked: &Step, step: &Step| {
         let mut shown =
             step.outputs.iter().map(|output| json!(output.membership)[format!("{becomes}s")].take());
         step.node == asked.node
             && shown.any(|nodes| nodes.as_array().is_some_and(|nodes| nodes.contains(&node.into())))
     };
-    let works =
-        ask(cluster, "change_membership", request, EXPECTED, shows_it).is_ok() && commit(cluster).is_ok();
+    let works = ask(cluster, "change_membership", request, EXPECTED, shows_node_as_member).is_ok()
+        && commit(cluster).is_ok();
     cluster.last(node).expect(works, EXPECTED)
 }

@@ -28,6 +28,13 @@ use std::collections::BTreeMap;
 /// The time between operations that are sent while no node runs. It is longer than a client waits.
 const HOPELESS_WAIT: Span = Span::seconds(60);
 
+/// The first run is longer than a usual one by these factors, so that it draws the rarest operation of each workload.
+const DURATION_FACTOR_MIN: u64 = 2;
+const DURATION_FACTOR_PER_WORKLOAD: u64 = 3;
+
+/// If the first run leaves operations unanswered, the next one gets this many times its duration in addition.
+const LONGER_RUN_FACTOR: u64 = 4;
+
 /// Makes the checks, and tells `report` the result of each as soon as it is known.
 pub(super) fn check(
     system: &ProcessSystem,
@@ -37,12 +44,13 @@ pub(super) fn check(
     report("system file", CheckResult::Passed);
     let declaration = &system.description.declaration;
     let mut scenario = system.description.fault_free_scenario(3);
-    // The run must be long enough to draw the rarest operation of each workload.
-    scenario.duration = Span(scenario.duration.0 * 2.max(3 * declaration.workloads().len() as u64));
+    let duration_factor =
+        DURATION_FACTOR_MIN.max(DURATION_FACTOR_PER_WORKLOAD * declaration.workloads().len() as u64);
+    scenario.duration = Span(scenario.duration.0 * duration_factor);
     let mut run = first_run(system, &scenario, report);
     // If a slow start has left no time for operations, a longer run follows.
     if run.report.violation.is_none() && run.report.cutoff.is_none() && !run.unanswered(system).is_empty() {
-        scenario.duration = Span(run.report.virtual_time.0 + 4 * scenario.duration.0);
+        scenario.duration = Span(run.report.virtual_time.0 + LONGER_RUN_FACTOR * scenario.duration.0);
         run = Run::new(system, &scenario);
     }
     for (mark, key, advice) in ADVICE_ON_MARKS {
@@ -50,7 +58,9 @@ pub(super) fn check(
             report(key, CheckResult::Warning(advice.into()));
         }
     }
-    if let Some(paths) = run.hidden_paths().filter(|_| run.report.fails()) {
+    if run.report.fails()
+        && let Some(paths) = run.hidden_paths()
+    {
         report(
             "hidden files",
             CheckResult::Warning(format!(
@@ -70,8 +80,13 @@ pub(super) fn check(
     ];
     let mut failed = None;
     for (name, check) in checks {
-        let result = failed.map_or_else(check, CheckResult::after);
-        failed = failed.or(matches!(result, CheckResult::Failed(_)).then_some(name));
+        let result = match failed {
+            Some(failed) => CheckResult::after(failed),
+            None => check(),
+        };
+        if matches!(result, CheckResult::Failed(_)) {
+            failed = Some(name);
+        }
         report(name, result);
     }
     if declaration.changes_members() {
@@ -104,10 +119,13 @@ fn first_run(
     report: &mut dyn FnMut(&'static str, CheckResult),
 ) -> Run {
     let mut declaration = system.description.declaration.clone();
-    let is_supervised =
-        declaration.server.as_mut().is_some_and(|server| std::mem::take(&mut server.is_supervised))
-            || declaration.roles.any_deployment(|it| it.supervised == Some(true));
-    declaration.roles = declaration.roles.with_deployments(|it| Deployment { supervised: None, ..it });
+    let is_supervised = declaration.server.as_ref().is_some_and(|server| server.is_supervised)
+        || declaration.roles.any_deployment(|deployment| deployment.supervised == Some(true));
+    if let Some(server) = &mut declaration.server {
+        server.is_supervised = false;
+    }
+    declaration.roles =
+        declaration.roles.with_deployments(|deployment| Deployment { supervised: None, ..deployment });
     let run = Run::with(system, scenario, Settings::of(&declaration));
     match run.report.violation.as_ref().filter(|found| is_supervised && found.property == Property::NoPanic) {
         Some(found) => {
@@ -116,7 +134,7 @@ fn first_run(
                 found.text(),
                 run.report.virtual_time
             );
-            // A worker may exit with 0 again and again.
+            // Don't warn about a clean exit in a system without clients, where a worker may exit again and again.
             if declaration.has_clients || run.report.evidence().exit_code != Some(0) {
                 report("first exit", CheckResult::Warning(text));
             }
@@ -138,25 +156,30 @@ impl FirstRun<'_> {
         let violation = self.run.report.violation.as_ref();
         let has_started = |node| self.run.steps.iter().any(|step| step.host == NodeId::new(node).into());
         if let Some(found) = violation.filter(|found| found.property == Property::Liveness)
-            && let Some(awaited) = found.node.filter(|_| !(1..=self.scenario.cluster.nodes).all(has_started))
+            && let Some(awaited) = found.node
+            && !(1..=self.scenario.cluster.nodes).all(has_started)
         {
             return CheckResult::Failed(format!("{}{}", found.text(), self.run.last_lines(awaited.into())));
         }
-        let is_of_node = violation
+        let has_ended_at_node = violation
             .is_some_and(|found| found.property == Property::NoPanic && found.node.is_some())
             || self.run.steps.last().is_none_or(|step| step.host.node().is_some());
-        self.run.ending().filter(|_| is_of_node).map_or_else(|| self.readiness(), CheckResult::Failed)
+        match self.run.ending() {
+            Some(text) if has_ended_at_node => CheckResult::Failed(text),
+            _ => self.readiness(),
+        }
     }
 
     /// Checks the `ready` command. If the first run ended before it succeeded, a second run waits for it.
     fn readiness(&self) -> CheckResult {
         let gap = |run: &Run| run.report.reached.activity.as_ref()?.gap_of_readiness();
-        let failure = gap(self.run).and_then(|_| {
-            let run = Run::new(self.system, &self.system.description.scenario_until_setup(false));
-            Some((gap(&run)?, run.report.virtual_time))
-        });
-        failure
-            .map_or(CheckResult::Passed, |(gap, time)| CheckResult::Failed(format!("within {time}, {gap}")))
+        if gap(self.run).is_none() {
+            return CheckResult::Passed;
+        }
+        let run = Run::new(self.system, &self.system.description.scenario_until_setup(false));
+        let Some(gap) = gap(&run) else { return CheckResult::Passed };
+        let time = run.report.virtual_time;
+        CheckResult::Failed(format!("within {time}, {gap}"))
     }
 
     /// Checks that the run has answered each kind of operation, and has no violation.
@@ -260,7 +283,10 @@ impl FirstRun<'_> {
         let actions = [Action::Kill(vec![Target::All])].into_iter().chain(commands.into_values().map(invoke));
         let run = self.unchecked_run(Span::micros(1), HOPELESS_WAIT, actions);
         let answers = Vec::from_iter(run.answers());
-        let Some(last) = run.steps.last().filter(|_| !answers.is_empty()) else { return CheckResult::Passed };
+        if answers.is_empty() {
+            return CheckResult::Passed;
+        }
+        let Some(last) = run.steps.last() else { return CheckResult::Passed };
         CheckResult::Warning(format!(
             "operations succeed even though no node is running, so a sweep would blame the server for their answers. \
              Make the client fail when it receives no answer. Note that a pipe, such as `curl … | jq`, hides the exit \
@@ -366,8 +392,9 @@ impl FirstRun<'_> {
         };
         scenario.liveness.check = false;
         let mut declaration = self.system.description.declaration.clone();
-        declaration.roles =
-            declaration.roles.with_deployments(|it| Deployment { unsupported_faults: Vec::new(), ..it });
+        declaration.roles = declaration
+            .roles
+            .with_deployments(|deployment| Deployment { unsupported_faults: Vec::new(), ..deployment });
         let mut settings = Settings::of(&declaration);
         settings.options.check = false;
         Run::with(self.system, &scenario, settings)

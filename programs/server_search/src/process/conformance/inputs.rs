@@ -13,6 +13,13 @@ use serde_json::{Value, json};
 /// How often a request is sent before the check gives up.
 const ATTEMPTS: usize = 5;
 
+/// The `data` of the first `propose` and the `id` of the first `read`. Later ones count up from these.
+const FIRST_PROPOSAL: usize = 0x01a2;
+const FIRST_READ_ID: usize = 0x9f;
+
+/// The `data` in the example of `snapshot`.
+const SNAPSHOT_DATA: [u8; 1] = [0x0b];
+
 pub(super) fn start(cluster: &mut Cluster<'_>) -> Result<(), String> {
     let term = cluster.start["term"].as_u64().unwrap_or_default();
     let expected = format!("the `term` {term} that is stored on its disk");
@@ -30,11 +37,11 @@ pub(super) fn timeout(cluster: &mut Cluster<'_>) -> Result<(), String> {
 }
 
 pub(super) fn campaign(cluster: &mut Cluster<'_>) -> Result<(), String> {
-    let [heartbeat, ..] = cluster.timeouts();
-    // A node that has campaigned at its start need not begin again.
+    let heartbeat = cluster.heartbeat_interval();
+    // If a node has campaigned at its start, let that election finish first: a candidate need not begin again.
     if cluster.run_for(0, |_, steps| steps.iter().any(|step| step.vote_request().is_some()))? {
         elect(cluster)?;
-        cluster.run_for(2 * heartbeat, |_, _| false)?;
+        cluster.let_time_pass(2 * heartbeat)?;
     }
     let node = cluster.follower();
     cluster.isolated = cluster.nodes().collect();
@@ -51,6 +58,7 @@ pub(super) fn campaign(cluster: &mut Cluster<'_>) -> Result<(), String> {
 fn asks_for_votes(cluster: &Cluster<'_>, position: usize) -> Result<(), String> {
     let step = &cluster.steps[position];
     let own = cluster.steps[..=position].iter().filter(|other| other.node == step.node);
+    // The example of `start` has a log that ends with the entry 2@2.
     let initial = if cluster.start["log"] == json!([]) { EntryId::ZERO } else { EntryId::new(2, 2) };
     let last = own.flat_map(Step::appended).last().map_or(initial, |(id, _)| id);
     step.expect(
@@ -67,6 +75,7 @@ pub(super) fn elect(cluster: &mut Cluster<'_>) -> Result<u64, String> {
         cluster.run_for(cluster.election_timeouts(1), has_leader)?;
     }
     cluster.leader().ok_or_else(|| {
+        // Report how far the election came: the latest type of message that arrived, and what should have followed it.
         let stages = [
             ("VoteReply", "a candidate to become leader after all nodes vote for it"),
             ("RequestVote", "a VoteReply that is `granted`"),
@@ -75,7 +84,7 @@ pub(super) fn elect(cluster: &mut Cluster<'_>) -> Result<u64, String> {
         ];
         let furthest = stages.iter().find_map(|(kind, expected)| Some((received(cluster, kind)?, *expected)));
         let (step, expected) = furthest.unwrap_or((cluster.last(1), "a node to become leader"));
-        step.shows(&format!("expected {expected}"))
+        step.with_lines(&format!("expected {expected}"))
     })
 }
 
@@ -127,12 +136,12 @@ pub(super) fn ask(
             return Ok(position);
         }
     }
-    Err(cluster.steps[requests[0]].shows(&format!("expected {expected}, in this or a later output")))
+    Err(cluster.steps[requests[0]].with_lines(&format!("expected {expected}, in this or a later output")))
 }
 
 /// The fields of a `propose` with data that no earlier one had.
 pub(super) fn new_proposal(cluster: &Cluster<'_>) -> Value {
-    json!({"data": format!("{:04x}", 0x01a2 + cluster.steps.iter().filter(|step| step.is("propose")).count())})
+    json!({"data": format!("{:04x}", FIRST_PROPOSAL + cluster.steps.iter().filter(|step| step.is("propose")).count())})
 }
 
 /// Makes the leader append an entry. It may do so late, because `rules` checks separately whether that is allowed.
@@ -209,9 +218,12 @@ pub(super) fn heartbeat(cluster: &mut Cluster<'_>) -> Result<(), String> {
 pub(super) fn read(cluster: &mut Cluster<'_>) -> Result<(), String> {
     let index = cluster.nodes().map(|node| cluster.state(node).commit.0).min().unwrap_or(0);
     let followers_read = cluster.system.hello.has(ProcessFeature::FollowerReads);
-    for at_follower in [false].into_iter().chain(followers_read.then_some(true)) {
+    for at_follower in [false, true] {
+        if at_follower && !followers_read {
+            continue;
+        }
         let request = |cluster: &Cluster<'_>, leader| {
-            let id = 0x9f + cluster.steps.iter().filter(|step| step.is("read")).count();
+            let id = FIRST_READ_ID + cluster.steps.iter().filter(|step| step.is("read")).count();
             (if at_follower { cluster.follower() } else { leader }, json!({"id": format!("{id:02x}")}))
         };
         let expected = format!("this `id` in `reads` with an `index` of at least {index}");
@@ -233,7 +245,7 @@ pub(super) fn snapshot(cluster: &mut Cluster<'_>) -> Result<(), String> {
     let fields = json!({"index": last, "term": term, "compacted": last.min(2), "membership": membership});
     let asked = cluster.send_example(leader, "snapshot", &fields)?;
     let stores = |record: &Record| match record {
-        Record::Snapshot { index, data, .. } => index.0 == last && *data.0 == [0x0b],
+        Record::Snapshot { index, data, .. } => index.0 == last && *data.0 == SNAPSHOT_DATA,
         _ => false,
     };
     let is_done = cluster.run_until(|_, new| new.iter().flat_map(Step::records).any(stores))?;

@@ -18,6 +18,10 @@ enum Stage {
     Committed,
 }
 
+/// The checks of the timeouts run with settings of these sizes, in percent of the example's.
+const LONG_TIMEOUTS_PERCENT: u64 = 1_000;
+const SHORT_TIMEOUTS_PERCENT: u64 = 20;
+
 /// The number of voters that a check needs.
 #[derive(Clone, Copy)]
 enum Size {
@@ -59,8 +63,8 @@ const CHECKS: &[Check] = &[
     Check::of_feature("change_membership", ProcessFeature::MembershipChanges, inputs::change_membership)
         .with(Size::Reducible),
     Check::new("max_batch_entries", Stage::Committed, design::batch_size).warning(),
-    Check::of_setting("timeouts", design::timeouts::<1_000>),
-    Check::of_setting("timeouts", design::timeouts::<20>),
+    Check::of_setting("timeouts", design::timeouts::<LONG_TIMEOUTS_PERCENT>),
+    Check::of_setting("timeouts", design::timeouts::<SHORT_TIMEOUTS_PERCENT>),
     Check::of_setting("pre_vote", design::pre_vote::<false>),
     Check::of_setting("pre_vote", design::pre_vote::<true>),
     Check::of_setting("check_quorum", design::check_quorum::<false>),
@@ -78,7 +82,7 @@ pub(super) fn make(system: &ProcessSystem, results: &mut Results, mut observe: i
     // The lowest stage that a cluster has not reached, and the check that shows why.
     let mut blocked: Option<(Stage, &str)> = None;
     for check in CHECKS {
-        let mut blocks = false;
+        let mut blocks_later_checks = false;
         let result = if let Some(feature) = check.feature.filter(|feature| !system.hello.has(*feature)) {
             CheckResult::Skipped(format!(
                 "optional: the feature `{}` is not declared",
@@ -89,7 +93,7 @@ pub(super) fn make(system: &ProcessSystem, results: &mut Results, mut observe: i
         } else if let Some(voters) = check.size.voters(system) {
             let mut cluster = Cluster::new(system, voters);
             let prepared = check.prepare(&mut cluster);
-            blocks = prepared.is_err() && Some(voters) == Size::Any.voters(system);
+            blocks_later_checks = prepared.is_err() && Some(voters) == Size::Any.voters(system);
             let result = prepared.and_then(|()| (check.run)(&mut cluster));
             // If the process printed a surplus line, the outputs no longer match their inputs, so only that is
             // reported.
@@ -104,7 +108,7 @@ pub(super) fn make(system: &ProcessSystem, results: &mut Results, mut observe: i
             CheckResult::Skipped("not possible with any supported number of voters".into())
         };
         let cause = results.add(check.name, result);
-        if blocks {
+        if blocks_later_checks {
             blocked = Some((check.needs, cause));
         }
     }
@@ -160,6 +164,7 @@ impl Check {
 impl Size {
     fn voters(self, system: &ProcessSystem) -> Option<u64> {
         let supports = |voters: &u64| system.description.declaration.supports_voters(*voters);
+        // Two voters are the last resort.
         let mut sizes = (3..=MAX_NODES).chain([2]).filter(supports);
         match self {
             Self::Any => sizes.next(),

@@ -44,7 +44,7 @@ fn campaign_at_boot(system: &ProcessSystem, steps: &[Step]) -> Option<CheckResul
         let is_unprompted = |step: &&Step| step.now <= end && !step.is("campaign") && !step.is("message");
         own.into_iter().take_while(is_unprompted).find(|step| step.vote_request().is_some())
     })?;
-    Some(Warning(step.shows(
+    Some(Warning(step.with_lines(
         r#"a node campaigns as soon as it starts, which some scenarios do not expect. Declare "campaigns_at_boot":true in `hello`"#,
     )))
 }
@@ -57,19 +57,20 @@ fn deadline(system: &ProcessSystem, steps: &[Step]) -> Option<CheckResult> {
     incarnations(&steps[..end]).find_map(|own| {
         let mut written = 0;
         let mut durable = 0;
-        let mut has_timer = false;
+        let mut has_had_timer = false;
         for step in own {
             written += step.records().count() as u64;
             durable = step.input["count"].as_u64().unwrap_or(durable);
-            let waits = durable < written && system.hello.has(ProcessFeature::Persisted)
-                || step.sent.iter().any(|message| message.to == message.from);
+            let waits_for_disk = durable < written && system.hello.has(ProcessFeature::Persisted);
+            let waits_for_own_message = step.sent.iter().any(|message| message.to == message.from);
             let state = step.state();
-            if has_timer && state.deadline.is_none() && state.role != Role::Leader && !waits {
+            let needs_timer = state.role != Role::Leader && !waits_for_disk && !waits_for_own_message;
+            if has_had_timer && needs_timer && state.deadline.is_none() {
                 return Some(Failed(
-                    step.shows(&format!("a voter has no `deadline`, so it cannot campaign. {ADVICE}")),
+                    step.with_lines(&format!("a voter has no `deadline`, so it cannot campaign. {ADVICE}")),
                 ));
             }
-            has_timer |= state.deadline.is_some();
+            has_had_timer |= state.deadline.is_some();
         }
         None
     })
@@ -78,6 +79,9 @@ fn deadline(system: &ProcessSystem, steps: &[Step]) -> Option<CheckResult> {
 /// A stored vote must stay the same within its term, and must be reported in every output or in none.
 fn vote(system: &ProcessSystem, steps: &[Step]) -> Option<CheckResult> {
     const REPLACED: &str = r#"a node drops or replaces its vote once the term has a leader. If this is by design, declare "leader_replaces_vote":true in `hello`"#;
+    const ERASED: &str = "a `term` record without `vote` erases the stored vote. Include the vote again";
+    const HINT: &str =
+        r#". If it drops its vote for a known leader, declare "leader_replaces_vote":true in `hello`"#;
     const OMITTED: &str =
         "a node has voted in this term, but its output has no `vote`. Report it in every output or in none";
     let node = |vote: Option<Number>| vote.map(|vote| vote.0).filter(|vote| *vote != 0);
@@ -89,25 +93,29 @@ fn vote(system: &ProcessSystem, steps: &[Step]) -> Option<CheckResult> {
     incarnations(steps).find_map(|own| {
         let mut stored_term = own[0].input["term"].as_u64()?;
         let mut stored_vote = own[0].input["vote"].as_u64();
-        for (step, output) in own.iter().flat_map(|step| step.outputs.iter().map(move |output| (step, output))) {
+        for (step, output) in
+            own.iter().flat_map(|step| step.outputs.iter().map(move |output| (step, output)))
+        {
             let leader = leaders.get(&output.term.0).copied();
             for record in &output.writes {
                 let Record::Term { term, vote, .. } = record else { continue };
-let before = stored_vote.filter(|_| stored_term == term.0);
-let vote = node(*vote);
+                let before = if stored_term == term.0 { stored_vote } else { None };
+                let vote = node(*vote);
                 let is_replaced = before.is_some() && vote != before && (vote.is_none() || vote == leader);
-                if is_replaced && vote.is_none() && term.0 == output.term.0 && node(output.vote) == before {
-                    return Some(Failed(step.shows("a `term` record without `vote` erases the stored vote. Include the vote again")));
+                let still_reports_vote = term.0 == output.term.0 && node(output.vote) == before;
+                if is_replaced && vote.is_none() && still_reports_vote {
+                    return Some(Failed(step.with_lines(ERASED)));
                 } else if is_replaced && leader.is_some() && !may_replace {
-                    return Some(Warning(step.shows(REPLACED)));
+                    return Some(Warning(step.with_lines(REPLACED)));
                 }
                 stored_term = term.0;
                 stored_vote = vote;
             }
             let has_voted = stored_term == output.term.0 && stored_vote.is_some();
-            if reports_votes && has_voted && node(output.vote).is_none() && !(may_replace && leader.is_some()) {
-                let hint = r#". If it drops its vote for a known leader, declare "leader_replaces_vote":true in `hello`"#;
-                return Some(Failed(step.shows(&format!("{OMITTED}{}", node(output.leader).map_or("", |_| hint)))));
+            let may_drop_vote = may_replace && leader.is_some();
+            if reports_votes && has_voted && node(output.vote).is_none() && !may_drop_vote {
+                let hint = if node(output.leader).is_some() { HINT } else { "" };
+                return Some(Failed(step.with_lines(&format!("{OMITTED}{hint}"))));
             }
         }
         None
@@ -122,14 +130,14 @@ fn records(system: &ProcessSystem, steps: &[Step]) -> Option<CheckResult> {
         for (step, record) in own.iter().flat_map(|step| step.records().map(move |record| (step, record))) {
             match record {
                 Record::Append { index, .. } if !(1..=end).contains(&index.0) => {
-                    return Some(Failed(step.shows(&format!(
+                    return Some(Failed(step.with_lines(&format!(
                         "an `append` record has the `index` {}, but entries count from 1, and the next one is {end}",
                         index.0
                     ))));
                 }
                 Record::Append { index, entries } => end = index.0 + entries.len() as u64,
                 Record::Snapshot { membership: None, .. } if system.hello.has(ProcessFeature::MembershipChanges) => {
-                    return Some(Warning(step.shows(
+                    return Some(Warning(step.with_lines(
                         "a `snapshot` record has no `membership`, so a restart undoes the changes that it covers",
                     )));
                 }
@@ -154,14 +162,14 @@ fn data(_: &ProcessSystem, steps: &[Step]) -> Option<CheckResult> {
             let data = json!(entry.data).to_string();
             let first = written.get_or_insert_with(id, || data.clone());
             let is_unknown = !given.contains(&data);
-            if *first != data && step.state().role != Role::Leader
-                || is_unknown && step.is("propose") && !has_proposal
-            {
+            let is_changed_by_follower = *first != data && step.state().role != Role::Leader;
+            let is_changed_proposal = is_unknown && step.is("propose") && !has_proposal;
+            if is_changed_by_follower || is_changed_proposal {
                 return Some(Failed(
-                    step.shows(&format!("the `data` of entry {id} has changed. Pass it on unchanged")),
+                    step.with_lines(&format!("the `data` of entry {id} has changed. Pass it on unchanged")),
                 ));
             } else if is_unknown && warning.is_none() {
-                warning = Some(Warning(step.shows(&format!(
+                warning = Some(Warning(step.with_lines(&format!(
                     r#"entry {id} contains `data` that was never proposed, and it is applied as a request. The `data` of a no-op entry must be """#
                 ))));
             }
@@ -178,18 +186,22 @@ fn late_proposals(system: &ProcessSystem, steps: &[Step]) -> Option<CheckResult>
     let mut dropped = Vec::<&Step>::new();
     let mut written = SortedSet::new();
     for step in steps.iter().filter(|step| step.is("propose") || step.state().role == Role::Leader) {
-        let mut proposed = step.is("propose").then_some(step);
-        for (_, entry) in step.appended().filter(|(id, _)| written.insert(*id)) {
+        let mut unappended_proposal = step.is("propose").then_some(step);
+        for (id, entry) in step.appended() {
+            let is_new_entry = written.insert(id);
+            if !is_new_entry {
+                continue;
+            }
             let has_data = |step: &Step| step.input["data"] == json!(entry.data);
-            if proposed.take_if(|step| has_data(step)).is_none()
-                && let Some(asked) = dropped.iter().find(|asked| has_data(asked))
-            {
-                return Some(Failed(step.shows(&asked.shows(
+            if unappended_proposal.is_some_and(has_data) {
+                unappended_proposal = None;
+            } else if let Some(asked) = dropped.iter().find(|asked| has_data(asked)) {
+                return Some(Failed(step.with_lines(&asked.with_lines(
                     r#"a proposal is appended in a later output. Append it at once, or declare "late_proposals":true in `hello`"#,
                 ))));
             }
         }
-        dropped.extend(proposed);
+        dropped.extend(unappended_proposal);
     }
     None
 }

@@ -27,9 +27,11 @@ pub(super) fn of_any_system(system: &ProcessSystem, promises: &Promises, results
         ("disk", &|| restart(system)),
         ("unknown fields", &|| unknown_fields(system)),
     ];
-    // A real server may need longer to answer than these runs last. The sample run has the same inputs.
-    for (name, check) in checks.into_iter().filter(|_| system.hello.server.is_none()) {
-        results.add(name, if starts { check() } else { CheckResult::after("start") });
+    // Skip these for a real server, which may need longer to answer than they last. The sample run has the same inputs.
+    if system.hello.server.is_none() {
+        for (name, check) in checks {
+            results.add(name, if starts { check() } else { CheckResult::after("start") });
+        }
     }
     starts
 }
@@ -136,7 +138,7 @@ impl ShortRun {
         let mut settings = Settings::of(&system.description.declaration);
         settings.options.record = true;
         let (report, recording, transcript) =
-            system.run_with_transcript((Version::New, SAMPLE_BYTES_MAX), scenario, 0, settings);
+            system.run_with_transcript(Version::New, SAMPLE_BYTES_MAX, scenario, 0, settings);
         let found = report.violation.as_ref();
         let found =
             found.filter(|found| matches!(found.property, Property::ProcessProtocol | Property::NoPanic));
@@ -160,7 +162,9 @@ fn scenario(system: &ProcessSystem, mut fields: Value) -> Result<Scenario, Strin
     fields["name"] = "conformance".into();
     fields["claim"] = "The process speaks the protocol.".into();
     fields["cluster"] = json!({"nodes": system.description.declaration.voters_near(3)});
-    if let Some(fields) = fields.as_object_mut().filter(|_| !system.description.declaration.has_clients) {
+    if !system.description.declaration.has_clients
+        && let Some(fields) = fields.as_object_mut()
+    {
         fields.remove("workload");
     }
     let parsed = system.description.parse("conformance.json", &fields.to_string());

@@ -27,14 +27,16 @@ const RECORDS: [(&str, &[&str]); 3] = [
 pub(super) fn of_hello(hello: &Hello) -> CheckResult {
     let mut object: Value = serde_json::from_str(&hello.line).unwrap_or_default();
     let mut known = [keys::<Hello>(), keys::<DesignJson>()].concat();
-    known.extend(hello.promises.iter().flat_map(|_| keys::<Promises>()));
+    if hello.promises.is_some() {
+        known.extend(keys::<Promises>());
+    }
     let mut texts = Vec::new();
     if let Some(fields) = object.as_object_mut() {
         fields.retain(|key, _| {
             let is_feature = ProcessFeature::deserialize(&Value::from(key.as_str())).is_ok();
-            texts.extend(
-                is_feature.then(|| format!("the key `{key}` is ignored: it belongs in the `features` list")),
-            );
+            if is_feature {
+                texts.push(format!("the key `{key}` is ignored: it belongs in the `features` list"));
+            }
             // The system's `version` is not a misspelling of `unique_versions`.
             !is_feature && key != "version"
         });
@@ -50,7 +52,11 @@ pub(super) fn of_output(hello: &Hello, exchange: &Exchange) -> Option<CheckResul
     let mut texts = Vec::new();
     for output in outputs.as_array().map_or(slice::from_ref(&outputs), Vec::as_slice) {
         texts.extend(near_misses(output, known));
-        for record in output["writes"].as_array().into_iter().flatten().filter(|_| hello.promises.is_none()) {
+        // Only the records of a Raft have fixed keys.
+        if hello.promises.is_some() {
+            continue;
+        }
+        for record in output["writes"].as_array().into_iter().flatten() {
             let known = RECORDS.iter().filter(|(kind, _)| record["type"] == *kind);
             texts.extend(known.flat_map(|(_, known)| near_misses(record, known)));
         }

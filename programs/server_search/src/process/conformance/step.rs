@@ -61,12 +61,12 @@ impl Step {
     }
 
     /// A text about this step, followed by its input and its output.
-    pub(super) fn shows(&self, text: &str) -> String {
+    pub(super) fn with_lines(&self, text: &str) -> String {
         text.to_owned() + &quote_exchange(&self.lines.input, self.lines.output.as_deref().unwrap_or_default())
     }
 
     /// Fails with a message about what was `expected` in this step, unless the condition `holds`.
     pub(super) fn expect(&self, holds: bool, expected: &str) -> Result<(), String> {
-        if holds { Ok(()) } else { Err(self.shows(&format!("expected {expected}"))) }
+        if holds { Ok(()) } else { Err(self.with_lines(&format!("expected {expected}"))) }
     }
 }

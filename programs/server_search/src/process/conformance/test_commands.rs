@@ -46,7 +46,8 @@ pub(super) fn check(
         };
         let (run, _) = simulator.execute(RunRequest::new(&scenario, 0));
         reached.add(&run.reached);
-        let counts = run.reached.activity.as_ref().and_then(|it| it.tests.clone()).unwrap_or_default();
+        let counts =
+            run.reached.activity.as_ref().and_then(|activity| activity.tests.clone()).unwrap_or_default();
         let gaps = counts.gaps_of_folders().chain(counts.gaps_of_empty_passes());
         warnings.extend(gaps.map(|gap| gap.to_string()));
         let tries = counts.commands.get(&command.name).copied().unwrap_or_default();
@@ -75,13 +76,13 @@ pub(super) fn check(
 fn trial(system: &SystemDescription, suite: &Suite, command: &TestCommand) -> Option<Scenario> {
     let workers = suite.select(template_of(&command.name), TestKind::meets_faults);
     let firsts = suite.select(template_of(&command.name), |kind| kind == TestKind::First);
-    let driver = *workers.iter().min_by_key(|it| !it.kind.is_driver()).or(firsts.first())?;
+    let driver = *workers.iter().min_by_key(|worker| !worker.kind.is_driver()).or(firsts.first())?;
     let before = (command.kind == TestKind::Anytime || command.kind.is_last()).then_some(driver);
     let until = Span((suite.ready.0 + 1).next_multiple_of(Span::millis(1).0));
     let mut scenario = Scenario {
         shared_start: Some(SharedStart { seed: 0, until }),
         duration: Span(until.0 + DRIVING_TIME.0),
-        timeline: before.into_iter().chain([command]).map(|it| it.start(until, None)).collect(),
+        timeline: before.into_iter().chain([command]).map(|command| command.start(until, None)).collect(),
         ..system.scenario_for_tests(suite.setup)
     };
     as_on_one_machine(&mut scenario);

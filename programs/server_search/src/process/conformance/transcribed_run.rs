@@ -43,7 +43,7 @@ impl Run {
         settings.options.record = true;
         let (report, transcript) = with_skipped_starts(settings, &|settings| {
             let (report, _, transcript) =
-                system.run_with_transcript((Version::New, TRANSCRIPT_BYTES_MAX), scenario, 0, settings);
+                system.run_with_transcript(Version::New, TRANSCRIPT_BYTES_MAX, scenario, 0, settings);
             (report, transcript)
         });
         let json = |line: &str| serde_json::from_str(line).unwrap_or_default();
@@ -84,21 +84,11 @@ impl Run {
     pub(super) fn difference(&self, other: &Self) -> Option<String> {
         let (first, second) =
             self.steps.iter().zip(&other.steps).find(|(first, second)| first.output != second.output)?;
-        let [mut first_log, mut second_log] =
-            [first, second].map(|step| step.list("log").iter().map(Value::as_str));
-        let pairs = std::iter::from_fn(|| {
-            Some((first_log.next(), second_log.next())).filter(|pair| *pair != (None, None))
-        });
-        let lines = pairs.filter(|(one, other)| one != other).take(1).map(|(one, other)| {
-            let line =
-                |label, text: Option<Option<&str>>| quote(label, text.flatten().unwrap_or("(nothing)"));
-            line("first", one) + &line("second", other)
-        });
         let time = Span::micros(first.input["now"].as_u64().unwrap_or(0));
         Some(format!(
             "two runs with the same seed differ on {} at {time}{}",
             self.name_of(first.host),
-            String::from_iter(lines)
+            first_different_lines(first.list("log"), second.list("log"))
         ))
     }
 
@@ -151,33 +141,52 @@ impl Run {
         let mut tried = BTreeSet::new();
         let attempts =
             self.steps.iter().rev().flat_map(|step| step.calls("connect").map(move |call| (step.host, call)));
-        let mut attempts = attempts.filter_map(|(host, call)| {
-            Some((host, HostId::deserialize(&call["to"]).ok()?, call["port"].as_u64()?))
-        });
-        attempts.find_map(|(host, to, port)| {
-        if !tried.insert((to, port)) {
-        return None;
+        for (host, call) in attempts {
+            let Ok(to) = HostId::deserialize(&call["to"]) else { continue };
+            let Some(port) = call["port"].as_u64() else { continue };
+            if !tried.insert((to, port)) {
+                continue;
+            }
+            let ports = ports_of(to);
+            if ports.contains(&port) {
+                continue;
+            }
+            let instead = if ports.is_empty() {
+                "no port that other hosts can reach: make it listen on $IP or 0.0.0.0 instead of localhost"
+                    .into()
+            } else {
+                Vec::from_iter(ports.iter().map(u64::to_string)).join(", ")
+            };
+            let host = self.name_of(host);
+            let to = self.name_of(to);
+            return Some(format!(
+                "{host} connects to port {port} of {to}, where nothing listens. {to} listens on {instead}"
+            ));
         }
-        let ports = ports_of(to);
-        let instead = match ports.is_empty() {
-        true => "no port that other hosts can reach: make it listen on $IP or 0.0.0.0 instead of localhost".into(),
-        false => Vec::from_iter(ports.iter().map(u64::to_string)).join(", "),
-        };
-        let host = self.name_of(host);
-        let to = self.name_of(to);
-        let text = format!("{host} connects to port {port} of {to}, where nothing listens. {to} listens on {instead}");
-        (!ports.contains(&port)).then_some(text)
-        })
+        None
     }
 
     pub(super) fn last_lines(&self, host: HostId) -> String {
         let steps = self.steps.iter().filter(|step| step.host == host);
         let mut lines = Vec::from_iter(steps.flat_map(|step| step.list("log")).filter_map(Value::as_str));
-        // A client repeats the same few lines for each attempt.
+        // Show each line only once, because a client repeats the same few lines for each attempt.
         let mut seen = BTreeSet::new();
         lines = lines.into_iter().rev().filter(|line| seen.insert(*line)).take(LINES_SHOWN).collect();
         lines.iter().rev().map(|line| quote(&self.name_of(host), &without_colors(line))).collect()
     }
+}
+
+/// Quotes the first line at which two logs differ. The text is empty if they are the same.
+fn first_different_lines(first: &[Value], second: &[Value]) -> String {
+    for position in 0..first.len().max(second.len()) {
+        let one = first.get(position).map(Value::as_str);
+        let other = second.get(position).map(Value::as_str);
+        if one != other {
+            let [one, other] = [one, other].map(|line| line.flatten().unwrap_or("(nothing)"));
+            return quote("first", one) + &quote("second", other);
+        }
+    }
+    String::new()
 }
 
 impl Step {

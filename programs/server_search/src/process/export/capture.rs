@@ -31,6 +31,21 @@ const ACK: u8 = 16;
 const SYN_OPTIONS: [u8; 8] = [2, 4, 0xf0, 0, 1, 3, 3, 14];
 const SEGMENT_MAX: usize = 0xf000;
 
+const IP_HEADER_BYTES: usize = 20;
+const UDP_HEADER_BYTES: usize = 8;
+/// The length of a TCP header without options, in words of four bytes.
+const TCP_HEADER_WORDS: u8 = 5;
+
+/// Where each header has its checksum.
+const IP_CHECKSUM_OFFSET: usize = 10;
+const ICMP_CHECKSUM_OFFSET: usize = 2;
+const TCP_CHECKSUM_OFFSET: usize = 16;
+
+/// The ICMP header with type 3 and code 3.
+const PORT_UNREACHABLE: [u8; 8] = [3, 3, 0, 0, 0, 0, 0, 0];
+
+const NANOSECONDS_PER_SECOND: u64 = 1_000_000_000;
+
 /// The address and the port of the sender, and those of the receiver.
 type Route = [(Ipv4Addr, u16); 2];
 
@@ -70,14 +85,14 @@ impl Capture {
         let packets = match arrival.content {
             Content::Datagram(data) => vec![datagram(route, data)],
             Content::Refusal => {
-                let port_unreachable = [&[3, 3, 0, 0, 0, 0, 0, 0], &datagram(back, &[])[..]].concat();
-                vec![packet(route, ICMP, &with_checksum(port_unreachable, 2, &[]))]
+                let port_unreachable = [&PORT_UNREACHABLE[..], &datagram(back, &[])[..]].concat();
+                vec![packet(route, ICMP, &with_checksum(port_unreachable, ICMP_CHECKSUM_OFFSET, &[]))]
             }
             Content::Reset => vec![self.segment(end, route, RST | ACK, &[])],
             _ if !self.is_new(arrival) => Vec::new(),
             Content::Connect => vec![self.segment(end, route, SYN, &[])],
             Content::Accept => {
-                vec![self.segment(end, route, SYN | ACK, &[]), self.segment(end ^ 1, back, ACK, &[])]
+                vec![self.segment(end, route, SYN | ACK, &[]), self.segment(other_end(end), back, ACK, &[])]
             }
             Content::Data(data) => {
                 data.chunks(SEGMENT_MAX).map(|part| self.segment(end, route, PSH | ACK, part)).collect()
@@ -86,8 +101,9 @@ impl Capture {
             Content::Close => vec![self.segment(end, route, FIN | ACK, &[])],
         };
         for packet in packets {
-            let header =
-                [now.0 / 1_000_000_000, now.0 % 1_000_000_000, packet.len() as u64, packet.len() as u64];
+            // The time, the captured length and the original length.
+            let length = packet.len() as u64;
+            let header = [now.0 / NANOSECONDS_PER_SECOND, now.0 % NANOSECONDS_PER_SECOND, length, length];
             self.file.write_all(&header.map(|word| (word as u32).to_le_bytes()).concat())?;
             self.file.write_all(&packet)?;
         }
@@ -111,7 +127,7 @@ impl Capture {
 
     /// Builds a TCP packet, and advances the sender's sequence number.
     fn segment(&mut self, end: usize, route: Route, flags: u8, data: &[u8]) -> Vec<u8> {
-        let acknowledged = if flags & ACK == 0 { 0 } else { self.sender(end ^ 1).sequence };
+        let acknowledged = if flags & ACK == 0 { 0 } else { self.sender(other_end(end)).sequence };
         let sequence = self.sender(end).sequence;
         self.sender(end).sequence =
             sequence.wrapping_add(data.len() as u32 + u32::from(flags & (SYN | FIN) != 0));
@@ -120,25 +136,30 @@ impl Capture {
         bytes.extend([sequence, acknowledged].map(u32::to_be_bytes).concat());
         // The header's length in words, the flags, the largest window, and room for the checksum and the urgent
         // pointer.
-        bytes.extend([(5 + options.len() as u8 / 4) << 4, flags, 0xff, 0xff, 0, 0, 0, 0]);
+        bytes.extend([(TCP_HEADER_WORDS + options.len() as u8 / 4) << 4, flags, 0xff, 0xff, 0, 0, 0, 0]);
         bytes.extend(options.iter().chain(data));
         let pseudo_header = [&addresses(route)[..], &[0, TCP], &(bytes.len() as u16).to_be_bytes()].concat();
-        packet(route, TCP, &with_checksum(bytes, 16, &pseudo_header))
+        packet(route, TCP, &with_checksum(bytes, TCP_CHECKSUM_OFFSET, &pseudo_header))
     }
+}
+
+fn other_end(end: usize) -> usize {
+    end ^ 1
 }
 
 /// Builds a UDP packet. It needs no checksum.
 fn datagram(route: Route, data: &[u8]) -> Vec<u8> {
-    let header = [route[0].1, route[1].1, (8 + data.len()) as u16, 0].map(u16::to_be_bytes).concat();
+    let header =
+        [route[0].1, route[1].1, (UDP_HEADER_BYTES + data.len()) as u16, 0].map(u16::to_be_bytes).concat();
     packet(route, UDP, &[&header, data].concat())
 }
 
 /// Puts an IPv4 header before the payload.
 fn packet(route: Route, protocol: u8, payload: &[u8]) -> Vec<u8> {
-    let [high, low] = ((20 + payload.len()) as u16).to_be_bytes();
+    let [high, low] = ((IP_HEADER_BYTES + payload.len()) as u16).to_be_bytes();
     // Version 4 with a 20-byte header, the total length, "don't fragment", and a time to live of 64.
     let header = [&[0x45, 0, high, low, 0, 0, 0x40, 0, 64, protocol, 0, 0], &addresses(route)[..]].concat();
-    [&with_checksum(header, 10, &[]), payload].concat()
+    [&with_checksum(header, IP_CHECKSUM_OFFSET, &[]), payload].concat()
 }
 
 fn addresses(route: Route) -> Vec<u8> {

@@ -65,9 +65,10 @@ fn create(
         (FileKind::Symlink, _) => {
             let bytes = Vec::from_iter(stored.extents.iter().flat_map(|extent| extent.data.iter().copied()));
             let target = Path::new(OsStr::from_bytes(&bytes));
-            match confined(name, target).filter(|_| !bytes.is_empty() && !bytes.contains(&0)) {
-                Some(target) => symlink(target, path)?,
-                None => return Ok(Some(format!("is a link to {target:?}, which is not in {MOUNT}"))),
+            let is_valid_path = !bytes.is_empty() && !bytes.contains(&0);
+            match confined(name, target) {
+                Some(target) if is_valid_path => symlink(target, path)?,
+                _ => return Ok(Some(format!("is a link to {target:?}, which is not in {MOUNT}"))),
             }
         }
         // A power loss can keep both names of a renamed directory.

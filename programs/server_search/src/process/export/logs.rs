@@ -43,12 +43,11 @@ impl Logs {
         };
         let mut text = Vec::new();
         for piece in data.split_inclusive(|byte| *byte == b'\n') {
-            let is_within_line = log.is_within_line;
-            log.is_within_line = !piece.ends_with(b"\n");
-            if !is_within_line {
+            if !log.is_within_line {
                 write!(text, "{}.{:06}s ", now.0 / 1_000_000_000, now.0 / 1_000 % 1_000_000)?;
             }
             text.extend_from_slice(piece);
+            log.is_within_line = !piece.ends_with(b"\n");
         }
         File::options().append(true).open(&log.path)?.write_all(&text)
     }
@@ -56,7 +55,9 @@ impl Logs {
 
 /// Turns a path into a file name, such as `/data/server.log` into `data-server.log`.
 fn flat_name(path: &str) -> String {
-    let name = path.trim_start_matches('/').replace(|it: char| it == '/' || it.is_control(), "-");
+    let name = path
+        .trim_start_matches('/')
+        .replace(|character: char| character == '/' || character.is_control(), "-");
     name[name.ceil_char_boundary(name.len().saturating_sub(NAME_MAX))..].to_owned()
 }
 

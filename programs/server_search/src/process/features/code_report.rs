@@ -123,7 +123,8 @@ impl ReachedProgram {
     /// The source lines of a block. Each comes as the function's number, the function, and the line, which is 0 if it
     /// is unknown.
     fn sources_of<'a>(&'a self, block: &'a BlockCode) -> impl Iterator<Item = (usize, &'a Function, u32)> {
-        block.2.iter().filter_map(|(number, line)| {
+        let BlockCode(_, _, sources) = block;
+        sources.iter().filter_map(|(number, line)| {
             Some((*number as usize, self.code.functions.get(*number as usize)?, *line))
         })
     }
@@ -147,26 +148,36 @@ impl ReachedProgram {
         let mut lines_under_faults = BTreeMap::<usize, BTreeSet<u32>>::new();
         for block in &self.code.blocks {
             let visits = self.visits_of(block);
-            let mut previous = None;
+            let mut last_counted_function = None;
             for (number, function, line) in self.sources_of(block) {
                 uses[number].visits = uses[number].visits.with(visits);
                 // Another copy of the same line may have run without a fault.
                 let line_visits = lines.get(&(function.file.as_str(), line)).copied().unwrap_or(visits);
                 if 0 < visits.runs() && !line_visits.is_calm() {
-                    lines_under_faults.entry(number).or_default().extend((0 < line).then_some(line));
+                    let lines_of_function = lines_under_faults.entry(number).or_default();
+                    if 0 < line {
+                        lines_of_function.insert(line);
+                    }
                     // A block counts only once for each function, however many of its lines it covers.
-                    if previous.replace(number) != Some(number) {
+                    if last_counted_function != Some(number) {
+                        last_counted_function = Some(number);
                         let BlockCode(_, bytes, _) = block;
                         uses[number].bytes_under_faults += u64::from(*bytes);
                     }
                 }
             }
         }
-        let named =
-            || self.code.functions.iter().zip(&uses).enumerate().filter(|(_, (it, _))| !it.name.is_empty());
+        let named = || {
+            self.code
+                .functions
+                .iter()
+                .zip(&uses)
+                .enumerate()
+                .filter(|(_, (function, _))| !function.name.is_empty())
+        };
         let unreached = named()
             .filter(|(_, (_, used))| used.visits.runs() == 0)
-            .map(|(_, (it, _))| FunctionReport::of(it));
+            .map(|(_, (function, _))| FunctionReport::of(function));
         let under_faults = named().filter_map(|(number, (function, used))| {
             let lines = lines_under_faults.remove(&number)?;
             let whole = FunctionReport::of(function);
@@ -175,8 +186,9 @@ impl ReachedProgram {
             Some(FunctionReport { lines, bytes: used.bytes_under_faults, is_whole, ..whole })
         });
         let visits = || self.code.blocks.iter().map(|block| self.visits_of(block));
-        let is_unnamed =
-            |block: &&BlockCode| self.sources_of(block).all(|(_, it, line)| it.name.is_empty() && line == 0);
+        let is_unnamed = |block: &&BlockCode| {
+            self.sources_of(block).all(|(_, function, line)| function.name.is_empty() && line == 0)
+        };
         ProgramReport {
             names: &self.names,
             functions: Share::of(named().map(|(_, (_, used))| used.visits)),

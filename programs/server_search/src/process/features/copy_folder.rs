@@ -36,10 +36,10 @@ impl CopyFolder {
 /// Removes the folders of sweeps that have ended. A folder that cannot be removed, such as another user's, stays.
 pub fn remove_abandoned_copies() {
     for entry in fs::read_dir(tempfile::env::temp_dir()).into_iter().flatten().flatten() {
-        let is_ours = entry.file_name().to_string_lossy().starts_with(PREFIX)
+        let is_copy_folder = entry.file_name().to_string_lossy().starts_with(PREFIX)
             && entry.file_type().is_ok_and(|kind| kind.is_dir());
         let lock = entry.path().join(LOCK);
-        if is_ours
+        if is_copy_folder
             && lock.is_file()
             && File::options().write(true).open(lock).is_ok_and(|lock| lock.try_lock().is_ok())
         {

@@ -93,8 +93,8 @@ impl LogLines {
 
     pub(super) fn add_fault_free_run(&mut self, features: &RunFeatures) {
         for (Template { severity, text }, (appearance, _)) in &features.templates {
-            if let Some(known) =
-                self.0.get_mut(&key_of(*severity, text)).filter(|_| !appearance.is_after_fault)
+            if !appearance.is_after_fault
+                && let Some(known) = self.0.get_mut(&key_of(*severity, text))
             {
                 known.under_faults = None;
             }

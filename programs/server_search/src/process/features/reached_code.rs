@@ -81,11 +81,19 @@ impl ReachedCode {
                     program.names.insert(name.clone());
                     program.real_path.clone_from(path);
                 }
-                ProgramKind::Interpreter => drop(self.interpreters.insert(name.clone())),
-                ProgramKind::Unmarked(why) => drop(self.unseen.insert((name.clone(), why.clone()))),
+                ProgramKind::Interpreter => {
+                    self.interpreters.insert(name.clone());
+                }
+                ProgramKind::Unmarked(why) => {
+                    self.unseen.insert((name.clone(), why.clone()));
+                }
                 ProgramKind::CopyFailed(error) => self.add_error(name.clone(), error.clone()),
-                ProgramKind::Tool => drop(self.tools.insert(name.clone())),
-                ProgramKind::Library => drop(self.libraries.insert(name.clone())),
+                ProgramKind::Tool => {
+                    self.tools.insert(name.clone());
+                }
+                ProgramKind::Library => {
+                    self.libraries.insert(name.clone());
+                }
             }
         }
         for (id, blocks) in &features.blocks {

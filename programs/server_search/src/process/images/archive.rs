@@ -12,13 +12,21 @@ use std::path::{Component, Path, PathBuf};
 /// The most bytes of a manifest or a configuration, and of the headers of one entry. All are read into memory.
 const METADATA_MAX: u64 = 8 << 20;
 
+// The first bytes of compressed files.
 const GZIP: &[u8] = b"\x1f\x8b";
 const ZSTD: &[u8] = b"\x28\xb5\x2f\xfd";
 
 pub(super) enum Archive {
     Folder(PathBuf),
-    /// A file without compression, with the position and the size of each member.
-    Tar(File, BTreeMap<PathBuf, (u64, u64)>),
+    /// A file without compression, and its members.
+    Tar(File, BTreeMap<PathBuf, Extent>),
+}
+
+/// Where the bytes of a member are in a tar file.
+#[derive(Clone, Copy)]
+pub(super) struct Extent {
+    position: u64,
+    size: u64,
 }
 
 pub(super) type LayerEntry<'a, 'b> = tar::Entry<'a, &'b mut dyn Read>;
@@ -32,7 +40,7 @@ impl Archive {
         }
         let mut file = File::open(path).map_err(ImageError::Unreadable)?;
         let mut start = Vec::new();
-        (&file).take(4).read_to_end(&mut start)?;
+        (&file).take(ZSTD.len() as u64).read_to_end(&mut start)?;
         file.rewind()?;
         if start.starts_with(GZIP) || start == ZSTD {
             file = without_compression(file, cache)?;
@@ -55,7 +63,7 @@ impl Archive {
             }
             Self::Tar(file, members) => {
                 let mut file = file.try_clone()?;
-                let (position, size) = *members.get(&path).ok_or_else(missing)?;
+                let Extent { position, size } = *members.get(&path).ok_or_else(missing)?;
                 file.seek(SeekFrom::Start(position))?;
                 Ok(file.take(size))
             }
@@ -86,7 +94,7 @@ impl Archive {
     ) -> Result<()> {
         let left = Cell::new(METADATA_MAX);
         let mut reader = Metered::new(decoder(self.member(name)?)?, &left);
-        // Some tools do not pad the last entry of a layer.
+        // Append zeros, because some tools do not pad the last entry of a layer.
         let read = read_entries(&mut (&mut reader).chain(&[0_u8; 1024][..]), &left, take);
         let problem = match read {
             Ok(()) if format!("sha256:{}", const_hex::encode(reader.hash.finalize())) == digest => {
@@ -133,7 +141,7 @@ fn without_compression(file: File, cache: &Path) -> Result<File> {
 }
 
 /// Finds the position and the size of each member of a tar file. A link gets those of its target.
-fn members_of(file: &File) -> Result<BTreeMap<PathBuf, (u64, u64)>> {
+fn members_of(file: &File) -> Result<BTreeMap<PathBuf, Extent>> {
     let length = file.metadata()?.len();
     let left = Cell::new(METADATA_MAX);
     let mut members = BTreeMap::new();
@@ -155,11 +163,15 @@ fn members_of(file: &File) -> Result<BTreeMap<PathBuf, (u64, u64)>> {
                 links.push((normal(&path.with_file_name(&*target)), path));
             }
             Some(target) => links.push((normal(&target), path)),
-            None => _ = members.insert(path, (position, entry.size())),
+            None => {
+                members.insert(path, Extent { position, size: entry.size() });
+            }
         }
     }
     for (target, path) in links {
-        members.extend(members.get(&target).map(|place| (path, *place)));
+        if let Some(&extent) = members.get(&target) {
+            members.insert(path, extent);
+        }
     }
     Ok(members)
 }
@@ -170,7 +182,9 @@ fn normal(path: &Path) -> PathBuf {
     for part in path.components() {
         match part {
             Component::Normal(name) => normal.push(name),
-            Component::ParentDir => _ = normal.pop(),
+            Component::ParentDir => {
+                normal.pop();
+            }
             _ => {}
         }
     }
@@ -180,11 +194,13 @@ fn normal(path: &Path) -> PathBuf {
 fn decoder(bytes: impl Read + 'static) -> io::Result<Box<dyn Read>> {
     let mut bytes = BufReader::with_capacity(1 << 16, bytes);
     let start = bytes.fill_buf()?;
-    Ok(match [GZIP, ZSTD].map(|magic| start.starts_with(magic)) {
-        [true, _] => Box::new(flate2::bufread::MultiGzDecoder::new(bytes)),
-        [_, true] => Box::new(zstd::Decoder::with_buffer(bytes)?),
-        _ => Box::new(bytes),
-    })
+    if start.starts_with(GZIP) {
+        Ok(Box::new(flate2::bufread::MultiGzDecoder::new(bytes)))
+    } else if start.starts_with(ZSTD) {
+        Ok(Box::new(zstd::Decoder::with_buffer(bytes)?))
+    } else {
+        Ok(Box::new(bytes))
+    }
 }
 
 /// A reader that fails once it has read more bytes than are `left`. It writes what it reads to `copy` if there is one,

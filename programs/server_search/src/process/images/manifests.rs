@@ -86,26 +86,30 @@ pub(super) fn select(archive: &Archive, name: Option<&str>) -> Result<Manifest> 
     let names =
         if names.is_empty() { "only unnamed images".into() } else { Vec::from_iter(names).join(", ") };
     let mut fitting = BTreeMap::new();
-    let mut platforms = BTreeSet::new();
+    let mut other_platforms = BTreeSet::new();
     for listed in &all {
         if name.is_some_and(|name| listed.names().all(|other| form(other) != form(name))) {
             continue;
         }
         let (configuration, id) = archive.json::<Configuration>(&listed.config)?;
-        match format!("{}/{}", configuration.os, configuration.architecture) {
-            platform if platform == PLATFORM => _ = fitting.entry(id).or_insert((listed, configuration)),
-            platform => _ = platforms.insert(platform),
+        let platform = format!("{}/{}", configuration.os, configuration.architecture);
+        if platform == PLATFORM {
+            fitting.entry(id).or_insert((listed, configuration));
+        } else {
+            other_platforms.insert(platform);
         }
     }
     // Among the variants of one image, the lowest demands least of the processor.
-    let Some((id, (listed, chosen))) = fitting.iter().min_by_key(|(_, (_, it))| it.variant.clone()) else {
-        return Err(match platforms.is_empty() {
-            true => ImageError::UnknownName(names),
-            false => ImageError::Platform(Vec::from_iter(platforms).join(", ")),
-        });
+    let Some((id, (listed, chosen))) =
+        fitting.iter().min_by_key(|(_, (_, configuration))| configuration.variant.clone())
+    else {
+        if other_platforms.is_empty() {
+            return Err(ImageError::UnknownName(names));
+        }
+        return Err(ImageError::Platform(Vec::from_iter(other_platforms).join(", ")));
     };
-    let is_variant = |(other, it): &(&Listed, Configuration)| {
-        it.variant != chosen.variant && other.repo_tags == listed.repo_tags
+    let is_variant = |(other, configuration): &(&Listed, Configuration)| {
+        configuration.variant != chosen.variant && other.repo_tags == listed.repo_tags
     };
     if fitting.iter().any(|(other, image)| other != id && !is_variant(image)) {
         return Err(ImageError::Ambiguous(names));
@@ -144,12 +148,14 @@ fn list(archive: &Archive) -> Result<Vec<Listed>> {
             let own = NAME_KEYS.iter().find_map(|key| inner.annotations.as_ref()?.get(*key));
             pending.push((inner.member(), name.as_ref().or(own).cloned()));
         }
-        let config = config.filter(Descriptor::is_of_image).map(|config| config.member());
-        all.extend(config.filter(|config| archive.has(config)).map(|config| Listed {
-            config,
-            repo_tags: name.map(|name| vec![name]),
-            layers: layers.map(|layers| layers.iter().map(Descriptor::member).collect()),
-        }));
+        let Some(config) = config.filter(Descriptor::is_of_image) else { continue };
+        if archive.has(&config.member()) {
+            all.push(Listed {
+                config: config.member(),
+                repo_tags: name.map(|name| vec![name]),
+                layers: layers.map(|layers| layers.iter().map(Descriptor::member).collect()),
+            });
+        }
     }
     if all.is_empty() {
         Err(ImageError::Damaged("none of its images has both a manifest and a configuration".into()))

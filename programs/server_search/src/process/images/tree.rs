@@ -42,8 +42,23 @@ pub(super) struct Tree<'a> {
 
 struct Node {
     file: ImageFile,
-    /// For each name in a directory, the index of its node and the last layer that contained it.
-    entries: BTreeMap<String, (usize, usize)>,
+    /// The names in a directory.
+    entries: BTreeMap<String, DirectoryEntry>,
+}
+
+struct DirectoryEntry {
+    /// An index into [`Tree::nodes`].
+    node: usize,
+    /// The last layer that contained this name.
+    layer: usize,
+}
+
+/// What to do about the directories on a path that don't exist.
+#[derive(Clone, Copy, PartialEq)]
+enum IfMissing {
+    /// Creates them. All directories on the way then count as part of the current layer.
+    Create,
+    Fail,
 }
 
 impl<'a> Tree<'a> {
@@ -81,9 +96,9 @@ impl<'a> Tree<'a> {
             return Ok(());
         }
         let directory = self
-            .directory(&names, true)
+            .directory(&names, IfMissing::Create)
             .ok_or_else(|| ImageError::Damaged(format!("the parent of {path} is not a directory")))?;
-        let old = self.nodes[directory].entries.get(name).map(|(node, _)| *node);
+        let old = self.nodes[directory].entries.get(name).map(|entry| entry.node);
         let node = match kind {
             EntryType::Link => self.linked(&target).ok_or_else(|| {
                 ImageError::Damaged(format!(
@@ -102,7 +117,7 @@ impl<'a> Tree<'a> {
             // A device becomes an empty file.
             _ => self.new_file(name, entry)?,
         };
-        self.nodes[directory].entries.insert(name.to_owned(), (node, self.layer));
+        self.nodes[directory].entries.insert(name.to_owned(), DirectoryEntry { node, layer: self.layer });
         if kind.is_hard_link() { Ok(()) } else { self.set_attributes(node, entry) }
     }
 
@@ -111,14 +126,14 @@ impl<'a> Tree<'a> {
         let mut pending = vec![TOP];
         while let Some(node) = pending.pop() {
             self.nodes[node].file.links += 1;
-            pending.extend(self.nodes[node].entries.values().map(|(node, _)| *node));
+            pending.extend(self.nodes[node].entries.values().map(|entry| entry.node));
         }
         for Node { file, entries } in &self.nodes {
             match (self.folder, file.mode & KIND, file.links) {
                 (Some(folder), REGULAR, 0) => fs::remove_file(folder.join(&file.content))?,
                 (Some(folder), DIRECTORY, 1..) => {
                     let listing = BTreeMap::from_iter(
-                        entries.iter().map(|(name, (node, _))| (name, &self.nodes[*node].file)),
+                        entries.iter().map(|(name, entry)| (name, &self.nodes[entry.node].file)),
                     );
                     fs::write(folder.join(&file.content), serde_json::to_vec(&listing)?)?;
                 }
@@ -165,23 +180,29 @@ impl<'a> Tree<'a> {
         Ok(())
     }
 
-    /// Resolves a path to a directory, following links inside the image. With `creates`, missing directories are
-    /// created, and all on the way count as part of this layer.
-    fn directory(&mut self, names: &[&str], creates: bool) -> Option<usize> {
+    /// Resolves a path to a directory, following links inside the image.
+    fn directory(&mut self, names: &[&str], if_missing: IfMissing) -> Option<usize> {
         let mut pending = Vec::from_iter(names.iter().rev().map(|name| (*name).to_owned()));
         let mut way = Vec::new();
         let mut links = 0;
         while let Some(name) = pending.pop() {
             if matches!(name.as_str(), "" | "." | "..") {
-                way.pop_if(|_| name == "..");
+                if name == ".." {
+                    way.pop();
+                }
                 continue;
             }
             let current = way.last().copied().unwrap_or(TOP);
-            let known = self.nodes[current].entries.get(&name).map(|(node, _)| *node);
-            let node = known.or_else(|| creates.then(|| self.new_node(DIRECTORY, &name)))?;
+            let node = match self.nodes[current].entries.get(&name) {
+                Some(entry) => entry.node,
+                None if if_missing == IfMissing::Create => self.new_node(DIRECTORY, &name),
+                None => return None,
+            };
             match self.kind(node) {
                 DIRECTORY => {
-                    self.nodes[current].entries.extend(creates.then_some((name, (node, self.layer))));
+                    if if_missing == IfMissing::Create {
+                        self.nodes[current].entries.insert(name, DirectoryEntry { node, layer: self.layer });
+                    }
                     way.push(node);
                 }
                 LINK if links < LINKS_MAX => {
@@ -198,29 +219,31 @@ impl<'a> Tree<'a> {
         Some(way.pop().unwrap_or(TOP))
     }
 
+    /// The node that a hard link points to, or `None` if that is missing or a directory.
     fn linked(&mut self, target: &str) -> Option<usize> {
         let mut names = names_of(target);
         let name = names.pop()?;
-        let directory = self.directory(&names, false)?;
-        Some(self.nodes[directory].entries.get(name)?.0).filter(|node| self.kind(*node) != DIRECTORY)
+        let directory = self.directory(&names, IfMissing::Fail)?;
+        let node = self.nodes[directory].entries.get(name)?.node;
+        (self.kind(node) != DIRECTORY).then_some(node)
     }
 
     /// Applies a whiteout. It removes only what comes from lower layers, wherever it appears within its own layer.
     fn white_out(&mut self, directory: &[&str], whiteout: &str) {
-        let Some(directory) = self.directory(directory, false) else { return };
+        let Some(directory) = self.directory(directory, IfMissing::Fail) else { return };
         let name = &whiteout[WHITEOUT.len()..];
         let entries = &mut self.nodes[directory].entries;
         let mut pending = match entries.get(name) {
             _ if whiteout == OPAQUE => vec![directory],
-            Some((node, layer)) if *layer == self.layer => vec![*node],
+            Some(entry) if entry.layer == self.layer => vec![entry.node],
             _ => {
                 entries.remove(name);
                 Vec::new()
             }
         };
         while let Some(node) = pending.pop() {
-            self.nodes[node].entries.retain(|_, (_, layer)| *layer == self.layer);
-            pending.extend(self.nodes[node].entries.values().map(|(node, _)| *node));
+            self.nodes[node].entries.retain(|_, entry| entry.layer == self.layer);
+            pending.extend(self.nodes[node].entries.values().map(|entry| entry.node));
         }
     }
 }

@@ -27,9 +27,12 @@ pub struct Unpacked {
 pub fn is_pack(path: &Path) -> bool {
     let mut name = [0; INDEX.len()];
     let mut read_name = || zstd::Decoder::new(File::open(path)?)?.read_exact(&mut name);
-    path.is_file()
-        && (path.extension().is_some_and(|it| it == EXTENSION)
-            || read_name().is_ok() && name == INDEX.as_bytes())
+    if !path.is_file() {
+        return false;
+    }
+    let has_extension = path.extension().is_some_and(|extension| extension == EXTENSION);
+    // A tar archive begins with the name of its first entry.
+    has_extension || (read_name().is_ok() && name == INDEX.as_bytes())
 }
 
 impl Unpacked {

@@ -16,6 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path};
 
 const MOUNTS_MAX: usize = 200;
+const VOLUME_NAME_MAX: usize = 200;
 
 /// A mistake at one key, which is looked up in the role first and then at the top level of the file.
 struct Problem {
@@ -51,6 +52,7 @@ fn complete_all(commands: &mut Commands, stand_in: Option<&Image>) -> Result<(),
     let mut files = Files { folder: &commands.folder, packed, stand_in, images: Images::default() };
     let whole = &mut commands.container;
     check_start(commands.start.as_ref(), whole).map_err(|problem| (None, problem))?;
+    // The top-level `root` may be only an archive from which the roles pick their images, and no container itself.
     let only_holds_images = whole.image.is_none()
         && commands.roles.iter().any(|role| role.container.root.is_none() && role.container.image.is_some());
     for (position, role) in commands.roles.iter_mut().enumerate() {
@@ -120,16 +122,19 @@ fn check_sources_of_volumes(roles: &[Role]) -> Result<(), (Option<usize>, Proble
 
 /// Fills in what a role's `own` container lacks from the `whole` file's.
 fn inheriting(own: Container, whole: Container) -> Container {
+    // An image belongs to its root, and a command to its entrypoint, so a role that replaces one loses the other.
+    let inherited_image = if own.root.is_none() { whole.image } else { None };
+    let inherited_command = if own.entrypoint.is_none() { whole.command } else { None };
     Container {
         unpacked: None,
-        image: own.image.or(whole.image.filter(|_| own.root.is_none())),
+        image: own.image.or(inherited_image),
         root: own.root.or(whole.root),
         user: own.user.or(whole.user),
         working_dir: own.working_dir.or(whole.working_dir),
         stop_signal: own.stop_signal.or(whole.stop_signal),
         stop_grace_period: own.stop_grace_period.or(whole.stop_grace_period),
         memory_limit: own.memory_limit.or(whole.memory_limit),
-        command: own.command.or(whole.command.filter(|_| own.entrypoint.is_none())),
+        command: own.command.or(inherited_command),
         entrypoint: own.entrypoint.or(whole.entrypoint),
         init: own.init.or(whole.init),
         mounts: own.mounts.or(whole.mounts),
@@ -149,7 +154,11 @@ fn check_start(start: Option<&CommandLine>, container: &Container) -> Result<(),
 }
 
 fn command_of(Container { entrypoint, command, unpacked, .. }: &Container) -> Option<CommandLine> {
-    let config = unpacked.as_ref().map(|image| &image.config).filter(|_| entrypoint.is_none());
+    // The container's own entrypoint replaces both the entrypoint and the command of its image.
+    let config = match unpacked {
+        Some(image) if entrypoint.is_none() => Some(&image.config),
+        _ => None,
+    };
     let entrypoint = entrypoint.as_ref().or_else(|| config?.entrypoint.as_ref());
     let command = command.as_ref().or_else(|| config?.cmd.as_ref());
     let words = entrypoint.filter(|words| **words != [""]).into_iter().chain(command).flatten();
@@ -247,8 +256,11 @@ impl Files<'_> {
     fn problem_of(&self, mount: &Mount, earlier: &[Mount]) -> Option<String> {
         let target = Path::new(&mount.target);
         let kinds = [mount.source.is_some() || mount.volume.is_some(), mount.tmpfs, mount.file.is_some()];
-        let source =
-            mount.source.as_ref().map(|source| self.folder.join(source)).filter(|_| self.packed.is_none());
+        // A pack has no real files to check.
+        let source = match &mount.source {
+            Some(source) if self.packed.is_none() => Some(self.folder.join(source)),
+            _ => None,
+        };
         let has_parent_step = target.components().any(|part| part == Component::ParentDir);
         let problem = if !target.has_root() || target.parent().is_none() || has_parent_step {
             "needs an absolute `target` below /, without `..`".into()
@@ -262,7 +274,8 @@ impl Files<'_> {
             "has the same `target` as another mount".into()
         } else if mount.volume.is_some() && earlier.iter().any(|other| other.volume == mount.volume) {
             "has the same `volume` as another mount".into()
-        } else if mount.volume.as_ref().is_some_and(|name| name.contains('/') || 200 < name.len()) {
+        } else if mount.volume.as_ref().is_some_and(|name| name.contains('/') || VOLUME_NAME_MAX < name.len())
+        {
             "needs a `volume` name of at most 200 bytes with no slashes; to mount a path, use `source`".into()
         } else if MOUNTS_MAX <= earlier.len() {
             format!("exceeds the limit of {MOUNTS_MAX} mounts")

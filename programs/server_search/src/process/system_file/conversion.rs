@@ -2,7 +2,7 @@
 //! schema's example for its key.
 
 use super::Mistake;
-use super::schema::{SCHEMA, example, is_of_top, takes_text};
+use super::schema::{SCHEMA, example, is_top_level_key, takes_text};
 use seaworthy_engine::base::text::nearest_name::right_spelling;
 use seaworthy_history::formats::{nanoseconds_since_1970, parse_duration};
 use seaworthy_shared_types::RestartPolicy;
@@ -130,10 +130,10 @@ impl Converter {
         for (key, value) in table {
             let name: &str = key.get_ref();
             let value_schema = schema["properties"].get(name).unwrap_or(&schema["additionalProperties"]);
-            let is_top_level = !path.is_empty() && is_of_top(name);
-            let is_no_text = takes_text(value_schema) && !value.get_ref().is_str();
+            let is_top_level = !path.is_empty() && is_top_level_key(name);
+            let has_wrong_type = takes_text(value_schema) && !value.get_ref().is_str();
             // A table with free names would accept a misplaced top-level key, unless its value has the wrong type.
-            let is_misplaced = is_top_level && is_no_text && !known.contains(&name);
+            let is_misplaced = is_top_level && has_wrong_type && !known.contains(&name);
             if *value_schema == false || is_misplaced {
                 misspelled.extend(right_spelling(name, &known));
                 let help = match right_spelling(name, &known) {

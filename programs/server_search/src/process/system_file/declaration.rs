@@ -95,17 +95,17 @@ fn server(keys: &Keys) -> Value {
         server["workloads"] = workloads::declared(&keys.workloads, host).into();
     }
     // A watched property is treated like an assertion: it is judged only once its check has given a result.
-    let watched = host.properties.iter().filter(|it| !it.is_eventual()).map(|it| &it.name);
+    let watched =
+        host.properties.iter().filter(|property| !property.is_eventual()).map(|property| &property.name);
     let assertions =
         BTreeSet::from_iter(keys.assertions.iter().chain(host.forbidden_lines.keys()).chain(watched));
     set_list(&mut server, "assertions", assertions.into_iter().map(String::as_str));
     set_list(&mut server, "forbidden_lines", host.forbidden_lines.keys().map(String::as_str));
-    for (field, is_set) in
-        [("members", host.members.is_some()), ("after_faults", host.after_faults.is_some())]
-    {
-        if is_set {
-            server[field] = true.into();
-        }
+    if host.members.is_some() {
+        server["members"] = true.into();
+    }
+    if host.after_faults.is_some() {
+        server["after_faults"] = true.into();
     }
     server
 }
@@ -118,9 +118,16 @@ pub(super) fn starts_processes(host: &Commands) -> bool {
         .any(|(name, task)| task.command().is_some() && !(host.has_workloads && name == "subscribe"))
 }
 
-/// Returns the variables that carry an operation's fields, and the subset that it must use to do its job.
-pub(super) fn fields_of(keys: &Keys, name: &str) -> (Vec<String>, Vec<String>) {
-    let row = workloads::operation_named(name).filter(|_| !keys.host.has_own_operations());
+/// The variables that carry an operation's fields.
+#[derive(Default)]
+pub(super) struct OperationVariables {
+    pub(super) fields: Vec<String>,
+    /// The subset that the operation must use to do its job.
+    pub(super) required: Vec<String>,
+}
+
+pub(super) fn fields_of(keys: &Keys, name: &str) -> OperationVariables {
+    let row = if keys.host.has_own_operations() { None } else { workloads::operation_named(name) };
     let mut fields = Vec::from_iter(row.iter().flat_map(|row| row.fields).map(|field| field.to_uppercase()));
     // Some fields are optional. The key of an append only spreads the entries, a client may know what it has taken, and
     // `commands` may fix the key. A lock may have a fixed lease, and may identify its holder by either the owner or the
@@ -134,12 +141,13 @@ pub(super) fn fields_of(keys: &Keys, name: &str) -> (Vec<String>, Vec<String>) {
     if !keys.host.has_workloads {
         for template in templates(keys).iter().filter(|template| template["type"] == name) {
             let own = template.as_object().into_iter().flatten().filter(|(field, _)| *field != "type");
-            let own =
-                Vec::from_iter(own.map(|(field, _)| field.to_uppercase()).filter(|it| !fields.contains(it)));
+            let own = Vec::from_iter(
+                own.map(|(field, _)| field.to_uppercase()).filter(|field| !fields.contains(field)),
+            );
             fields.extend(own);
         }
     }
-    (fields, required)
+    OperationVariables { fields, required }
 }
 
 fn without_nulls(mut object: Value) -> Value {
@@ -169,9 +177,12 @@ fn declare_stalls(hello: &mut Value, host: &Commands) {
 pub(super) fn command_types(keys: &Keys) -> Vec<String> {
     let name =
         |command: &Value| command.get("type").unwrap_or(command).as_str().unwrap_or_default().to_owned();
-    let is_performed = |name: &&str| match keys.host.operations.is_empty() {
-        true => *name != "cas",
-        false => keys.host.operations.contains_key(*name),
+    let is_performed = |name: &&str| {
+        if keys.host.operations.is_empty() {
+            *name != "cas"
+        } else {
+            keys.host.operations.contains_key(*name)
+        }
     };
     match &keys.commands {
         Some(listed) => listed.iter().map(name).collect(),
@@ -194,7 +205,7 @@ fn templates(keys: &Keys) -> Vec<Value> {
         })
     };
     let mut templates = Vec::from_iter(types.iter().enumerate().map(template));
-    // A `cas` expects a small number, which no other write would store.
+    // Add a write of small numbers, because a `cas` expects one and no other write would store it.
     if ["write", "cas"].iter().all(|name| types.iter().any(|listed| listed == name)) {
         templates.push(json!({"type": "write", "key": "$key", "value": "$small"}));
     }

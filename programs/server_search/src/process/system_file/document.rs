@@ -58,11 +58,11 @@ impl<'a> Document<'a> {
 
     /// The byte range of the last key in `path`, or the start of the file if there is no such key.
     pub(super) fn key(&self, path: &[&str]) -> Range<usize> {
-        let span = || {
+        let find_span = || {
             let (last, parents) = path.split_last()?;
             Some(self.find(parents)?.get_ref().as_table()?.get_key_value(*last)?.0.span())
         };
-        span().unwrap_or(0..0)
+        find_span().unwrap_or(0..0)
     }
 
     /// The byte range of the value at `path`. Within a list, a part of the path is an index.

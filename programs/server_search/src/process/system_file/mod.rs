@@ -130,7 +130,9 @@ impl SystemFile {
             return ProgramFiles::of_file(&packed.pack, &content.commands.folder);
         }
         let files = ProgramFiles::of_file(&self.path, &content.commands.folder);
-        content.secrets.iter().for_each(|secrets| files.note_file(&secrets.path));
+        if let Some(secrets) = &content.secrets {
+            files.note_file(&secrets.path);
+        }
         files
     }
 
@@ -146,15 +148,17 @@ impl SystemFile {
         let named = || std::env::var_os("SEAWORTHY").filter(|name| !name.is_empty()).map(PathBuf::from);
         let program = OWN_PROGRAM.get().cloned().or_else(named).unwrap_or_else(|| "seaworthy".into());
         let [hello, (name, commands)] = content.variables();
-        let commands = passable(commands, content.secrets.is_some()).map_err(|error| FileError::NoHost {
-            path: self.path.clone(),
-            detail: format!("cannot write a temporary file: {error}"),
-        })?;
-        let variables = [hello, (name, commands)]
-            .into_iter()
-            .chain(self.traces_calls.then(|| (TRACE_VARIABLE, "1".into())));
+        let commands =
+            inline_or_in_file(commands, content.secrets.is_some()).map_err(|error| FileError::NoHost {
+                path: self.path.clone(),
+                detail: format!("cannot write a temporary file: {error}"),
+            })?;
+        let mut variables = vec![hello, (name, commands)];
+        if self.traces_calls {
+            variables.push((TRACE_VARIABLE, "1".into()));
+        }
         let variables = String::from_iter(
-            variables.map(|(name, value)| format!("{name}={} ", Shell::Posix.word(&value))),
+            variables.into_iter().map(|(name, value)| format!("{name}={} ", Shell::Posix.word(&value))),
         );
         let [program, path] = [&*program.to_string_lossy(), &self.path].map(|word| Shell::Posix.word(word));
         let command = format!("{variables}exec {program} {HOST_ARGUMENT} {path}");
@@ -181,11 +185,13 @@ impl SystemFile {
 /// Returns what to pass to the host: the JSON of the commands itself, or the path of a file that holds it while this
 /// process lives.
 #[cfg_attr(not(unix), expect(unused_variables, reason = "no host runs there"))]
-fn passable(commands: String, has_secrets: bool) -> io::Result<String> {
+fn inline_or_in_file(commands: String, has_secrets: bool) -> io::Result<String> {
     // A file is safer, because every user can see a program's arguments. Linux also limits each argument to 128 KiB,
     // which the commands share with `hello`.
     #[cfg(unix)]
-    if has_secrets || 64 << 10 < Shell::Posix.word(&commands).len() {
+    const INLINE_BYTES_MAX: usize = 64 << 10;
+    #[cfg(unix)]
+    if has_secrets || INLINE_BYTES_MAX < Shell::Posix.word(&commands).len() {
         use std::io::Write;
         use std::os::fd::IntoRawFd;
         let mut file = tempfile::tempfile()?;
@@ -206,8 +212,9 @@ pub(crate) fn check_without_images(
     let mut image = Image::default();
     image.config.cmd = Some(vec!["program".into()]);
     image.config.healthcheck.get_or_insert_default().test = Some(vec!["CMD".into(), "check".into()]);
-    let document =
-        text::check_size(text.as_bytes()).map_err(|it| vec![it]).and_then(|()| Document::parse(text, path));
+    let document = text::check_size(text.as_bytes())
+        .map_err(|mistake| vec![mistake])
+        .and_then(|()| Document::parse(text, path));
     let content = document.and_then(|document| Content::of(text, document, Some(&image), secrets));
     content.map(drop).map_err(|mistakes| refusal(name, text, mistakes))
 }

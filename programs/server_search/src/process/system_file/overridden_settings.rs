@@ -31,7 +31,10 @@ fn places_of(name: &str, commands: &Commands) -> Vec<String> {
     let assigns = |start: &Option<CommandLine>| {
         start.as_ref().and_then(CommandLine::script).is_some_and(|script| overrides(script, name))
     };
-    let mut places = Vec::from_iter(assigns(&commands.start).then(|| "`start`".to_owned()));
+    let mut places = Vec::new();
+    if assigns(&commands.start) {
+        places.push("`start`".to_owned());
+    }
     for role in &commands.roles {
         let service = &role.service;
         let is_replaced = match service.variables.get(name) {
@@ -39,12 +42,14 @@ fn places_of(name: &str, commands: &Commands) -> Vec<String> {
             Some(value) => !value.split("$$").any(|part| expands(part, name)),
             None => false,
         };
-        let is_unset =
-            !service.variables.contains_key(name) && service.unset_variables.iter().any(|it| it == name);
+        let is_unset = !service.variables.contains_key(name)
+            && service.unset_variables.iter().any(|unset| unset == name);
         for (key, applies) in
             [("variables", is_replaced), ("unset_variables", is_unset), ("start", assigns(&role.start))]
         {
-            places.extend(applies.then(|| format!("the `{key}` of the role `{}`", role.name)));
+            if applies {
+                places.push(format!("the `{key}` of the role `{}`", role.name));
+            }
         }
     }
     places

@@ -2,7 +2,7 @@
 //! checks what the schema can't express.
 
 use super::Mistake;
-use super::declaration::fields_of;
+use super::declaration::{OperationVariables, fields_of};
 use super::document::Document;
 use super::schema::example;
 use seaworthy_engine::base::text::nearest_name::right_spelling;
@@ -58,7 +58,7 @@ pub(super) fn check(document: &Document<'_>) -> Findings {
     if requests.is_empty() && document.has("connection") {
         let help =
             "remove it, or write an operation as a request, for example: read.http = \"GET /keys/$KEY\"";
-        checker.at_key(&["connection"], "`connection` is only for requests, and the file has none", help);
+        checker.refuse_key(&["connection"], "`connection` is only for requests, and the file has none", help);
     }
     checker.headers(&["connection", "headers"], &host.connection.headers);
     requests.iter().for_each(|(path, request)| checker.request(path, request));
@@ -78,13 +78,13 @@ impl Checker<'_> {
     /// Checks the request at `path`: its keys, its message, and the variables that it uses.
     fn request(&mut self, path: &[&str], request: &Request) {
         let keys = &self.document.keys;
-        let (name, (fields, required)) = match *path {
+        let (name, OperationVariables { fields, required }) = match *path {
             ["operations", name] => (name, fields_of(keys, name)),
-            _ => (path[0], Default::default()),
+            _ => (path[0], OperationVariables::default()),
         };
         if name == "subscribe" && keys.host.has_workloads {
             let help = "write a command that keeps running and prints a line for each entry";
-            return self.at_key(path, "`subscribe` cannot be a request", help);
+            return self.refuse_key(path, "`subscribe` cannot be a request", help);
         }
         let is_custom_operation = path[0] == "operations" && keys.host.has_own_operations();
         for (key, owners) in RESTRICTED_KEYS {
@@ -95,21 +95,23 @@ impl Checker<'_> {
             };
             if !is_allowed && self.document.has_path(&below(path, key)) {
                 let help = format!("remove it; it applies only to: {}", owners.join(", "));
-                self.at_key(&below(path, key), format!("`{key}` does not apply to `{name}`"), help);
+                self.refuse_key(&below(path, key), format!("`{key}` does not apply to `{name}`"), help);
             }
         }
         self.given = fields;
         if path[0] == "operations" {
             self.given.extend(["CLIENT".into(), "SEQUENCE".into()]);
         }
-        self.given.extend((name == "take").then(|| "WAIT_SECONDS".into()));
+        if name == "take" {
+            self.given.push("WAIT_SECONDS".into());
+        }
         let Some((protocol, statements)) = self.message(path, &request.message) else { return };
-        self.unused(path, &required);
+        self.warn_if_unused(path, &required);
         if let Some(message) = &request.if_missing
             && self.message(&below(path, "if_missing"), message).is_some_and(|(other, _)| other != protocol)
         {
             let help = format!("write `{}` in both", protocol.key());
-            self.at_key(
+            self.refuse_key(
                 &below(path, "if_missing"),
                 "`if_missing` uses a different protocol than its request",
                 help,
@@ -133,7 +135,7 @@ impl Checker<'_> {
                 (None, false) => {}
                 (None, true) => {
                     let help = format!("add the statement for one {key}, with ${}", fields.join(" and $"));
-                    self.at_key(path, format!("this transaction has no `{key}`"), help);
+                    self.refuse_key(path, format!("this transaction has no `{key}`"), help);
                 }
                 (Some(_), false) => {
                     let help = match protocol {
@@ -143,23 +145,23 @@ impl Checker<'_> {
                         Protocol::Redis => "write: redis = \"MULTI; $ACCESSES; EXEC\"",
                         Protocol::Postgresql => "write: postgresql = \"begin; $ACCESSES; commit\"",
                     };
-                    self.at_key(
+                    self.refuse_key(
                         &own,
                         format!("`{key}` requires `$ACCESSES` to be a separate statement"),
                         help,
                     );
                 }
                 (Some(Err(message)), true) => {
-                    self.at_value(&own, message, "`seaworthy explain system-file` describes statements")
+                    self.refuse_value(&own, message, "`seaworthy explain system-file` describes statements")
                 }
-                (Some(Ok(statements)), true) if key == "read" && 1 < statements.len() => self.at_value(
+                (Some(Ok(statements)), true) if key == "read" && 1 < statements.len() => self.refuse_value(
                     &own,
                     "`read` contains more than one statement",
                     "write a single statement that returns the list",
                 ),
                 (Some(Ok(statements)), true) => {
                     self.statements(path, key, &statements);
-                    self.unused(&own, &required);
+                    self.warn_if_unused(&own, &required);
                 }
             }
         }
@@ -169,16 +171,20 @@ impl Checker<'_> {
     fn message(&mut self, path: &[&str], message: &Message) -> Option<(Protocol, Vec<Statement>)> {
         let [(protocol, _)] = Vec::from_iter(message.texts())[..] else {
             let help = "for example: { http = \"GET /keys/$KEY\" }";
-            self.at_key(path, "a request needs exactly one of `http`, `redis` and `postgresql`", help);
+            self.refuse_key(path, "a request needs exactly one of `http`, `redis` and `postgresql`", help);
             return None;
         };
         let bodies = Vec::from_iter(message.bodies().map(|(body, _)| body.key()));
         if protocol != Protocol::Http {
-            for key in bodies.into_iter().chain((!message.headers.is_empty()).then_some("headers")) {
-                self.at_key(&below(path, key), format!("`{key}` is only for `http`"), "remove it");
+            let mut http_keys = bodies;
+            if !message.headers.is_empty() {
+                http_keys.push("headers");
+            }
+            for key in http_keys {
+                self.refuse_key(&below(path, key), format!("`{key}` is only for `http`"), "remove it");
             }
         } else if let [first, second, ..] = bodies[..] {
-            self.at_key(
+            self.refuse_key(
                 &below(path, second),
                 format!("this request has both `{first}` and `{second}`"),
                 "remove one of them",
@@ -192,7 +198,7 @@ impl Checker<'_> {
             }
             Err(SyntaxError { key, message }) => {
                 let help = format!("for example: {}", example(&format!("leads.{key}")));
-                self.at_value(&self.own_or_shared(path, &[key]), message, help);
+                self.refuse_value(&self.own_or_shared(path, &[key]), message, help);
                 None
             }
         }
@@ -226,13 +232,17 @@ impl Checker<'_> {
         // Each variable is filled with a word to test the JSON. Unlike a number, a word is valid only as a whole value
         // or within a string.
         match (body, serde_json::from_str::<Value>(&template.json(&|_| "x".into()))) {
-            (Body::Json, Err(error)) => self.at_value(
+            (Body::Json, Err(error)) => self.refuse_value(
                 path,
                 format!("this is not JSON: {error}"),
                 "for example: json = '{\"value\": \"$VALUE\"}'",
             ),
             (Body::Text, Ok(Value::Object(_) | Value::Array(_))) if template.literal().is_none() => self
-                .at_key(path, "this is JSON, but `body` does not escape its variables", "use `json` instead"),
+                .refuse_key(
+                    path,
+                    "this is JSON, but `body` does not escape its variables",
+                    "use `json` instead",
+                ),
             _ => {}
         }
     }
@@ -241,19 +251,19 @@ impl Checker<'_> {
         for (name, value) in headers {
             let path = below(path, name);
             if name.is_empty() || !name.bytes().all(|byte| byte.is_ascii_graphic() && byte != b':') {
-                self.at_key(
+                self.refuse_key(
                     &path,
                     format!("{name:?} is not a valid header name"),
                     "use letters, digits and hyphens",
                 );
             } else if ["content-length", "transfer-encoding"].contains(&name.to_lowercase().as_str()) {
-                self.at_key(
+                self.refuse_key(
                     &path,
                     "Seaworthy sets the length of the body automatically",
                     "remove this header",
                 );
             } else if value.contains(['\r', '\n']) {
-                self.at_value(&path, "this header contains a line break", "write it on one line");
+                self.refuse_value(&path, "this header contains a line break", "write it on one line");
             }
         }
     }
@@ -263,7 +273,8 @@ impl Checker<'_> {
             let declared = self.document.keys.host.declared_variables();
             let known =
                 Vec::from_iter(self.given.iter().chain(declared).map(String::as_str).chain(COMMON_VARIABLES));
-            if self.used.insert(name.to_owned()) && !known.contains(&name) {
+            let is_first_use = self.used.insert(name.to_owned());
+            if is_first_use && !known.contains(&name) {
                 let help = match right_spelling(name, &known) {
                     Some(meant) => format!("write `${meant}`"),
                     None => format!(
@@ -271,13 +282,13 @@ impl Checker<'_> {
                         known.join(", ")
                     ),
                 };
-                self.at_value(path, format!("this request has no variable `${name}`"), help);
+                self.refuse_value(path, format!("this request has no variable `${name}`"), help);
             }
         }
     }
 
     /// Warns if the request doesn't use one of the `required` variables.
-    fn unused(&mut self, path: &[&str], required: &[String]) {
+    fn warn_if_unused(&mut self, path: &[&str], required: &[String]) {
         let declared =
             Vec::from_iter(self.used.iter().filter_map(|name| self.document.keys.host.variables.get(name)));
         let is_used =
@@ -298,12 +309,12 @@ impl Checker<'_> {
         if self.document.has_path(&own) { own } else { [&["connection"], keys].concat() }
     }
 
-    fn at_key(&mut self, path: &[&str], message: impl Into<String>, help: impl Into<String>) {
+    fn refuse_key(&mut self, path: &[&str], message: impl Into<String>, help: impl Into<String>) {
         self.findings.mistakes.push(Mistake::at(self.document.key(path), message, help));
     }
 
     /// Records a mistake at a value, but only once, because many requests may share one mistake in `connection`.
-    fn at_value(&mut self, path: &[&str], message: impl Into<String>, help: impl Into<String>) {
+    fn refuse_value(&mut self, path: &[&str], message: impl Into<String>, help: impl Into<String>) {
         let mistake = Mistake::at(self.document.value(path), message, help);
         let is_same = |other: &Mistake| other.span == mistake.span && other.message == mistake.message;
         if !self.findings.mistakes.iter().any(is_same) {

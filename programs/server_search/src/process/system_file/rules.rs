@@ -4,7 +4,7 @@ use super::conversion::move_up;
 use super::declaration::{BUILT_IN, command_types, starts_processes};
 use super::document::Document;
 use super::keys::Keys;
-use super::schema::{example, is_of_top};
+use super::schema::{example, is_top_level_key};
 use super::warnings::SHARED_VARIABLES;
 use super::workloads::{declared, operation_named, with_commands};
 use super::{Mistake, services};
@@ -147,7 +147,8 @@ impl Rules<'_> {
         for operation @ Operation { name, workload, is_optional, .. } in with_commands() {
             let workload = workload.name();
             let Some(options) = declared.get(workload) else { continue };
-            let is_needed = !is_optional || *name == "tombstone" && options["tombstones"] == true;
+            let is_needed = !is_optional || (*name == "tombstone" && options["tombstones"] == true);
+            // A misspelled operation gets its own message, so don't also report it as missing.
             if is_needed && !operations.contains_key(*name) && !meant.contains(name) {
                 let message = format!("the workload `{workload}` needs a command for `{name}`");
                 let help =
@@ -172,7 +173,7 @@ impl Rules<'_> {
                     "`receive` does not take a command".into(),
                     "remove it: `subscribe` keeps running and prints a line for each entry".into(),
                 ),
-                None if is_of_top(name) => (unknown, move_up(name)),
+                None if is_top_level_key(name) => (unknown, move_up(name)),
                 None if let Some(right) = right_spelling(name, &all) => (unknown, format!("write `{right}`")),
                 None => (unknown, format!("the operations are: {}", all.join(", "))),
             };
@@ -210,7 +211,7 @@ impl Rules<'_> {
         let listed = &self.keys.commands;
         let as_table =
             |name: &str| format!("commands = [\"read\", {{ type = {name:?}, value = \"$random\" }}]");
-        let unknown = |name: &str| match right_spelling(name, &built_in) {
+        let help_for_unknown = |name: &str| match right_spelling(name, &built_in) {
             Some(right) => format!("write `{right}`"),
             None if *guarantee == Some(Guarantee::Convergence) => {
                 format!("describe it, for example: {}", as_table(name))
@@ -223,29 +224,29 @@ impl Rules<'_> {
                 built_in.join(", ")
             ),
         };
-        let has_any_names = *guarantee == Some(Guarantee::None);
+        let allows_any_names = *guarantee == Some(Guarantee::None);
         let types = command_types(self.keys);
         for (position, (command, name)) in listed.iter().flatten().zip(&types).enumerate() {
-            if command.is_string() && !has_any_names && !built_in.contains(&name.as_str()) {
+            if command.is_string() && !allows_any_names && !built_in.contains(&name.as_str()) {
                 self.add(
                     self.item("commands", position),
                     format!("unknown operation `{name}`"),
-                    unknown(name),
+                    help_for_unknown(name),
                 );
             } else if !operations.is_empty() && !operations.contains_key(name) {
                 let help = format!("add `{name}` to `operations`");
                 self.add(self.item("commands", position), format!("no command performs `{name}`"), help);
             }
         }
-        let is_unknown = |name: &&String| match has_any_names {
-            true => !self.document.has("guarantee") && RESERVED_NAMES.split(' ').any(|key| key == *name),
-            false => !built_in.contains(&name.as_str()) && !types.contains(name),
+        let is_unknown = |name: &&String| {
+            if allows_any_names {
+                !self.document.has("guarantee") && is_reserved(name)
+            } else {
+                !built_in.contains(&name.as_str()) && !types.contains(name)
+            }
         };
         for name in Vec::from_iter(operations.keys().filter(is_unknown)) {
-            let help = match is_of_top(name) {
-                true => move_up(name),
-                false => unknown(name),
-            };
+            let help = if is_top_level_key(name) { move_up(name) } else { help_for_unknown(name) };
             self.add(self.inner_key("operations", name), format!("unknown operation `{name}`"), help);
         }
     }
@@ -270,7 +271,7 @@ impl Rules<'_> {
             ("forbidden_lines", Vec::from_iter(self.commands.forbidden_lines.keys())),
         ];
         for (table, names) in tables {
-            for name in names.into_iter().filter(|name| RESERVED_NAMES.split(' ').any(|key| key == *name)) {
+            for name in names.into_iter().filter(|name| is_reserved(name)) {
                 let message = format!("`{name}` is a top-level key, but appears in `{table}`");
                 self.add(
                     self.inner_key(table, name),
@@ -287,14 +288,14 @@ impl Rules<'_> {
                 && name.chars().all(|next| next.is_ascii_alphanumeric() || next == '_');
             let is_given = [SHARED_VARIABLES, NODE_VARIABLES]
                 .iter()
-                .any(|names| names.split_whitespace().any(|it| it == name));
+                .any(|names| names.split_whitespace().any(|given| given == name));
             let (message, help) = if !is_name {
                 (format!("{name:?} is not a valid variable name"), "use letters, digits and underscores")
             } else if self.commands.variables.contains_key(name) {
                 (format!("`{name}` is both in `variables` and in `settings`"), "remove it from `variables`")
             } else if is_given {
                 (format!("`{name}` is a variable that Seaworthy or the shell sets"), "choose another name")
-            } else if is_of_top(name) {
+            } else if is_top_level_key(name) {
                 let help = "move it above the first table header, or rename it";
                 (format!("`{name}` is a top-level key, but appears in `settings`"), help)
             } else {
@@ -350,6 +351,10 @@ impl Rules<'_> {
     fn item(&self, list: &str, position: usize) -> Range<usize> {
         self.document.item(list, position)
     }
+}
+
+fn is_reserved(name: &str) -> bool {
+    RESERVED_NAMES.split(' ').any(|key| key == name)
 }
 
 fn operation_names() -> Vec<&'static str> {

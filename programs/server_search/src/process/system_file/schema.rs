@@ -12,8 +12,7 @@ pub(super) static SCHEMA: LazyLock<Value> = LazyLock::new(|| {
     schema
 });
 
-/// Whether this is a key of the top level.
-pub(super) fn is_of_top(key: &str) -> bool {
+pub(super) fn is_top_level_key(key: &str) -> bool {
     SCHEMA["properties"].get(key).is_some()
 }
 
@@ -62,7 +61,9 @@ fn fit_to_toml(schema: &mut Value) {
         keywords.entry("additionalProperties").or_insert(false.into());
     }
     for inner in ["items", "additionalProperties"] {
-        keywords.get_mut(inner).into_iter().for_each(fit_to_toml);
+        if let Some(inner_schema) = keywords.get_mut(inner) {
+            fit_to_toml(inner_schema);
+        }
     }
 }
 

@@ -15,6 +15,8 @@ use std::collections::BTreeSet;
 /// The longest host name in Linux, and the longest name in DNS.
 const HOSTNAME_MAX: usize = 64;
 const NAME_MAX: usize = 253;
+/// The longest part of a name between two dots.
+const LABEL_MAX: usize = 63;
 
 /// The number of nodes, if each role has a `count`.
 pub(super) fn fixed_size(host: &Commands) -> Option<u64> {
@@ -31,18 +33,24 @@ pub(super) fn declared(host: &Commands, role: &Role) -> Value {
         key(role).or((role.service.job && has_other).then_some(false))
     };
     let may_lack_clients = host.has_clients() || host.roles.iter().any(|other| other.clients != Some(false));
+    let count = if is_last { None } else { role.count };
+    let clients = if may_lack_clients { unless_job(|role| role.clients) } else { None };
     json!({
-        "name": role.name, "count": role.count.filter(|_| !is_last), "disk": role.disk,
-        "state": unless_job(|role| role.state), "clients": unless_job(|role| role.clients).filter(|_| may_lack_clients),
-        "deployment": Some(deployment(host, role)).filter(|it| *it != Deployment::default()),
+        "name": role.name,
+        "count": count,
+        "disk": role.disk,
+        "state": unless_job(|role| role.state),
+        "clients": clients,
+        "deployment": Some(deployment(host, role)).filter(|deployment| *deployment != Deployment::default()),
     })
 }
 
 /// The faults that every role rules out. A sweep spends no run on them.
 pub(super) fn faults_of_no_role(host: &Commands) -> Vec<&'static str> {
     let all = Vec::from_iter(host.roles.iter().map(|role| deployment(host, role)));
-    let kinds =
-        FAULT_KINDS.iter().filter(|kind| !all.is_empty() && all.iter().all(|it| it.rules_out(**kind)));
+    let kinds = FAULT_KINDS
+        .iter()
+        .filter(|kind| !all.is_empty() && all.iter().all(|deployment| deployment.rules_out(**kind)));
     kinds.map(|kind| kind.name()).collect()
 }
 
@@ -118,7 +126,7 @@ impl RoleRules<'_> {
         let own_name = hostname.iter().map(|name| ("hostname", name, HOSTNAME_MAX));
         for (key, name, most) in aliases.iter().map(|name| ("aliases", name, NAME_MAX)).chain(own_name) {
             let is_label = |label: &str| {
-                (1..64).contains(&label.len())
+                (1..=LABEL_MAX).contains(&label.len())
                     && label.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c))
             };
             if most < name.len() || !name.split('.').all(is_label) {
@@ -140,11 +148,13 @@ impl RoleRules<'_> {
     fn address(&mut self) {
         let Some(address) = self.role.service.address else { return };
         let earlier = &self.host.roles[..self.position];
-        let owner = earlier.iter().find(|other| other.service.address == Some(address)).map(|it| &it.name);
+        let owner =
+            earlier.iter().find(|other| other.service.address == Some(address)).map(|other| &other.name);
         let (message, help) = match (address.octets(), owner) {
             _ if self.role.count != Some(1) => {
                 ("`address` requires a role with exactly one node".into(), "write: count = 1")
             }
+            // The zero network, loopback, multicast and above, and broadcast.
             ([0 | 127 | 224.., ..] | [.., 255, 255], _) => {
                 (format!("no host can have the address {address}"), "use an address such as 10.20.20.2")
             }
@@ -162,18 +172,21 @@ impl RoleRules<'_> {
         let known = Vec::from_iter(kinds.chain(STALL_POINTS).chain([NETWORK]));
         for (position, name) in self.role.service.unsupported_faults.iter().enumerate() {
             let path = ["unsupported_faults", &position.to_string()];
-            match (known.contains(&name.as_str()), FAULT_KINDS.iter().any(|kind| kind.name() == name)) {
-                (true, _) => {}
-                (false, true) => self.add(
+            if known.contains(&name.as_str()) {
+                continue;
+            }
+            if FAULT_KINDS.iter().any(|kind| kind.name() == name) {
+                self.add(
                     &path,
                     format!("`{name}` cannot be ruled out for a single role"),
                     "move it to the top-level `unsupported_faults`",
-                ),
-                (false, false) => self.add(
+                );
+            } else {
+                self.add(
                     &path,
                     format!("unknown fault `{name}`"),
                     format!("write one of {}", known.join(", ")),
-                ),
+                );
             }
         }
     }
@@ -185,7 +198,7 @@ impl RoleRules<'_> {
             let Some(other) = self.host.roles.iter().find(|other| other.name == *name) else {
                 let help = right_spelling(name, &names).map_or_else(
                     || format!("the roles are: {}", names.join(", ")),
-                    |it| format!("write `{it}`"),
+                    |meant| format!("write `{meant}`"),
                 );
                 self.add(&["after", name], format!("there is no role {name:?}"), help);
                 continue;
@@ -210,14 +223,14 @@ impl RoleRules<'_> {
 
     fn hooks(&mut self) {
         for (position, hook) in self.role.service.post_start.iter().enumerate() {
-            let is_no_name = |name: &String| name.is_empty() || name.contains(['=', '\0']);
+            let is_invalid_name = |name: &String| name.is_empty() || name.contains(['=', '\0']);
             let (key, message, help) = if hook.command.is_empty() {
                 ("command", "`command` is empty", "write a script, or a program with its arguments")
             } else if hook.working_dir.as_ref().is_some_and(|path| !path.starts_with('/')) {
                 ("working_dir", "this path is not absolute", "start it with /")
             } else if hook.user.is_some() && !self.role.container.is_writable() {
                 ("user", "the nodes of this role have only one user", "give the role a `user` or an image")
-            } else if hook.variables.keys().any(is_no_name) {
+            } else if hook.variables.keys().any(is_invalid_name) {
                 (
                     "variables",
                     "one of these is not a valid variable name",
@@ -261,8 +274,10 @@ fn awaited_roles<'a>(host: &'a Commands, role: &'a Role) -> BTreeSet<&'a str> {
     let mut found = BTreeSet::new();
     let mut open = vec![role];
     while let Some(role) = open.pop() {
-        for name in role.service.after.keys().filter(|name| found.insert(name.as_str())) {
-            open.extend(host.roles.iter().find(|other| other.name == *name));
+        for name in role.service.after.keys() {
+            if found.insert(name.as_str()) {
+                open.extend(host.roles.iter().find(|other| other.name == *name));
+            }
         }
     }
     found

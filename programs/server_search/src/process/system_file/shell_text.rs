@@ -38,8 +38,9 @@ pub(super) fn needed_variables(script: &str) -> BTreeSet<&str> {
             !script[..*start].ends_with(is_name_character) && name_at(&script[*start..]) == name
         };
         script.match_indices(name).map(|(start, _)| start).filter(is_word).any(|start| {
-            !is_expanded_at(start)
-                || script[start + name.len()..].starts_with([':', '=']) && script[..start].ends_with("${")
+            let has_default =
+                script[..start].ends_with("${") && script[start + name.len()..].starts_with([':', '=']);
+            has_default || !is_expanded_at(start)
         })
     };
     expanded_variables(script).into_iter().filter(|name| !may_be_set(name)).collect()
@@ -64,7 +65,10 @@ fn expanded_variables(script: &str) -> Vec<&str> {
             '\'' if !is_quoted => rest = after('\''),
             '#' if !is_quoted && previous.is_whitespace() => rest = after('\n'),
             '"' => is_quoted = !is_quoted,
-            '(' if !is_quoted || previous == '$' => outer.push(std::mem::take(&mut is_quoted)),
+            '(' if !is_quoted || previous == '$' => {
+                outer.push(is_quoted);
+                is_quoted = false;
+            }
             ')' if !is_quoted => is_quoted = outer.pop().unwrap_or(false),
             '$' if previous == '$' => {}
             '$' => names.push(match rest.strip_prefix('{') {
@@ -73,7 +77,8 @@ fn expanded_variables(script: &str) -> Vec<&str> {
             }),
             _ => {}
         }
-        previous = if next == '#' && !is_quoted && previous.is_whitespace() { '\n' } else { next };
+        let has_skipped_comment = next == '#' && !is_quoted && previous.is_whitespace();
+        previous = if has_skipped_comment { '\n' } else { next };
     }
     names.retain(|name| name.starts_with(|first: char| !first.is_ascii_digit()));
     names

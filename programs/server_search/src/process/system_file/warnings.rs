@@ -1,7 +1,7 @@
 //! Warns about probable mistakes in a valid system file. Each could also be intended, so the file still runs as
 //! written.
 
-use super::declaration::fields_of;
+use super::declaration::{OperationVariables, fields_of};
 use super::document::Document;
 use super::shell_text::{NamedFile, named_files, needed_variables, words};
 use super::workloads::operation_named;
@@ -36,7 +36,10 @@ pub(super) fn check(document: &Document<'_>) -> Vec<Mistake> {
     for command in commands(document) {
         let files = named_files(command.script, &host.folder);
         let unset = unset_variables(&command, host);
-        warnings.extend(unused_field(&command, host, &files).filter(|_| unset.is_empty()));
+        // An unset variable may be a misspelling of the unused one, so report only that.
+        if unset.is_empty() {
+            warnings.extend(unused_field(&command, host, &files));
+        }
         warnings.extend(unset);
         for NamedFile { path, .. } in
             files.iter().filter(|file| file.is_shell_script() && file.text.contains("\r\n"))
@@ -56,15 +59,19 @@ pub(super) fn check(document: &Document<'_>) -> Vec<Mistake> {
 pub(super) fn idle_checks<'a>(document: &'a Document<'_>) -> BTreeMap<&'a str, Excuse> {
     let lines = document.keys.host.forbidden_lines.iter();
     let lines = lines.filter(|(_, text)| sign_of_regular_expression(text).is_some());
-    let operation = operation_without_workload(document).map(|it| (it.name, Excuse::NoDeclaredWorkload));
+    let operation =
+        operation_without_workload(document).map(|operation| (operation.name, Excuse::NoDeclaredWorkload));
     lines.map(|(name, _)| (name.as_str(), Excuse::RegularExpression)).chain(operation).collect()
 }
 
 /// An operation of a workload in a file that names none.
 fn operation_without_workload(document: &Document<'_>) -> Option<&'static Operation> {
     let host = &document.keys.host;
-    let is_implied = host.guarantee == Some(Guarantee::None) && !document.has("guarantee");
-    host.operations.keys().find_map(|name| operation_named(name)).filter(|_| is_implied)
+    let is_unchecked_by_default = host.guarantee == Some(Guarantee::None) && !document.has("guarantee");
+    if !is_unchecked_by_default {
+        return None;
+    }
+    host.operations.keys().find_map(|name| operation_named(name))
 }
 
 fn unjudged_operation(document: &Document<'_>) -> Option<Mistake> {
@@ -123,7 +130,8 @@ fn unset_variables(command: &Command<'_>, host: &Commands) -> Vec<Mistake> {
     let own =
         Vec::from_iter(command.given.split_whitespace().chain(host.declared_variables().map(String::as_str)));
     let containers = host.roles.iter().map(|role| &role.container).chain([&host.container]);
-    let image_variables = containers.filter_map(|it| it.unpacked.as_ref()?.config.env.as_ref()).flatten();
+    let image_variables =
+        containers.filter_map(|container| container.unpacked.as_ref()?.config.env.as_ref()).flatten();
     let image_variables = image_variables.filter_map(|pair| pair.split('=').next());
     let known = Vec::from_iter(own.iter().copied().chain(SHARED_VARIABLES.split(' ')).chain(image_variables));
     let warning = |name: &str| {
@@ -172,7 +180,9 @@ fn commands<'a>(document: &'a Document<'_>) -> Vec<Command<'a>> {
     let mut add = |path: &[&str], script: Option<&'a String>, given: &str| {
         let span = document.value(path);
         let given = given.to_owned();
-        all.extend(script.map(|script| Command { span, script, given, required: Vec::new() }));
+        if let Some(script) = script {
+            all.push(Command { span, script, given, required: Vec::new() });
+        }
     };
     for (key, line) in [("start", &host.start), ("ready", &host.ready)] {
         add(&[key], line.as_ref().and_then(CommandLine::script), &node_variables);
@@ -219,7 +229,7 @@ fn commands<'a>(document: &'a Document<'_>) -> Vec<Command<'a>> {
 }
 
 fn operation<'a>(document: &Document<'_>, name: &str, script: &'a str) -> Command<'a> {
-    let (fields, required) = fields_of(&document.keys, name);
+    let OperationVariables { fields, required } = fields_of(&document.keys, name);
     let given = format!("{} ID IP CLIENT SEQUENCE", fields.join(" "));
     Command { span: document.value(&["operations", name]), script, given, required }
 }

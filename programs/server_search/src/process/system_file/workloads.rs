@@ -20,10 +20,14 @@ pub(super) fn operation_named(name: &str) -> Option<&'static Operation> {
 /// ones it defines.
 pub(super) fn declared(workloads: &Value, commands: &Commands) -> Map<String, Value> {
     let mut declared = crate::process::workloads::by_name(workloads).expect("the schema has checked it");
-    for operation in OPERATIONS.iter().filter(|it| it.is_optional && !commands.operations.is_empty()) {
+    for operation in
+        OPERATIONS.iter().filter(|operation| operation.is_optional && !commands.operations.is_empty())
+    {
         let Some(Value::Object(options)) = declared.get_mut(operation.workload.name()) else { continue };
         match (operation.name, commands.operations.contains_key(operation.name)) {
-            ("tombstone", true) => drop(options.entry("tombstones").or_insert(true.into())),
+            ("tombstone", true) => {
+                options.entry("tombstones").or_insert(true.into());
+            }
             ("tombstone", false) | (_, true) => {}
             (name, false) => {
                 let without = options.entry("without").or_insert(json!([]));
@@ -53,7 +57,9 @@ pub(super) fn schema(_: &mut SchemaGenerator) -> Schema {
 fn options(kind: Kind) -> Value {
     let flag = |description: &str| json!({"description": description, "type": "boolean", "examples": [true]});
     let without = |description: &str| {
-        let optional = Vec::from_iter(kind.operations().filter(|it| it.is_optional).map(|it| it.name));
+        let optional = Vec::from_iter(
+            kind.operations().filter(|operation| operation.is_optional).map(|operation| operation.name),
+        );
         let description = format!(
             "{description} By default, an optional operation counts as supported if `operations` defines it. If you use a `client`, all of them do."
         );
