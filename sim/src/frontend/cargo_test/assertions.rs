@@ -80,19 +80,18 @@ pub(super) fn check(
     summary.fail_on_suspects = demands.no_suspects;
     summary.mark_known_suspects();
     let findings = summary.findings();
-    let name = test_name();
-    let test = if name.is_empty() { name } else { name + ": " };
+    let prefix = test_prefix();
     // A failure stops the sweep early, so a known cause without runs is only worth mentioning if all runs passed.
     for (id, cause) in summary.known_causes.iter().filter(|(_, cause)| has_passed || 0 < cause.runs) {
-        print_now(&format!("{test}{}", cause.text(id)));
+        print_now(&format!("{prefix}{}", cause.text(id)));
     }
     for advice in summary.suspects().iter().filter_map(|suspect| suspect.replacement()) {
-        print_once(format!("warning: {test}{advice}"));
+        print_once(format!("warning: {prefix}{advice}"));
     }
     let failure =
         first_failure.as_ref().and_then(|(source, seed, outcome)| Failure::of_run(source, *seed, outcome));
     for warning in known.warnings(failure.as_slice()) {
-        print_once(format!("warning: {test}{warning}"));
+        print_once(format!("warning: {prefix}{warning}"));
     }
     if has_passed {
         let system = simulator.system();
@@ -100,19 +99,25 @@ pub(super) fn check(
             print_once(note);
         }
         let gaps = gaps_in_counts(&summary.reached, summary.tally.runs);
-        for gap in gaps.iter().filter(|gap| !demands.is_by_hand && !findings.reasons().contains(gap)) {
-            print_once(format!("warning: {test}{gap}"));
+        if !demands.is_by_hand {
+            // A gap that is among the findings' reasons appears in the failure message instead.
+            for gap in gaps.iter().filter(|gap| !findings.reasons().contains(gap)) {
+                print_once(format!("warning: {prefix}{gap}"));
+            }
         }
-        for warning in suspects.save(simulator, &mut summary, out, &|| false) {
-            print_once(format!("warning: {test}{warning}"));
+        let never_stop = || false;
+        for warning in suspects.save(simulator, &mut summary, out, &never_stop) {
+            print_once(format!("warning: {prefix}{warning}"));
         }
     }
-    // Generated scenarios often have parts without an effect, and each would repeat these lines.
+    // A property test repeats the assertion for many generated scenarios, so only the first one reports what had no effect.
     if !assertion.has_run {
         for (position, batch) in batches.iter().enumerate() {
-            summary.unused_warnings(position, &batch.source).inspect(|all| print_now(&all.to_string()));
+            if let Some(warnings) = summary.unused_warnings(position, &batch.source) {
+                print_now(&warnings.to_string());
+            }
         }
-        if let Some(text) = summary.reached.not_judged.text().filter(|_| has_passed) {
+        if has_passed && let Some(text) = summary.reached.not_judged.text() {
             // The test harness shows this only on request, because the test has passed.
             eprintln!("never judged: {}", safe_text(&text));
         }
@@ -125,6 +130,12 @@ pub(super) fn check(
     };
     assertion.end();
     result
+}
+
+/// The test's name and a colon, to put before a warning. It is empty if the test has no name.
+fn test_prefix() -> String {
+    let name = test_name();
+    if name.is_empty() { name } else { name + ": " }
 }
 
 /// The message of a test whose runs all passed, but showed suspects or left something unchecked.

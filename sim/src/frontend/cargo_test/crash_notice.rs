@@ -15,10 +15,16 @@ const SCRIPT: &str =
 
 /// The notice and its watcher. Nothing is printed after it is dropped, or on a machine without a shell.
 pub(super) struct CrashNotice {
-    watcher: Option<(Child, File)>,
+    watcher: Option<Watcher>,
     test: String,
     /// The lines of each run in progress.
     runs: Mutex<Vec<String>>,
+}
+
+/// A shell that prints `file` if this process dies.
+struct Watcher {
+    shell: Child,
+    file: File,
 }
 
 impl CrashNotice {
@@ -39,7 +45,7 @@ impl CrashNotice {
     }
 
     fn change(&self, change: impl FnOnce(&mut Vec<String>)) {
-        let Some((_, file)) = &self.watcher else { return };
+        let Some(Watcher { file, .. }) = &self.watcher else { return };
         let mut runs = self.runs.lock().expect("nothing panics with the lock");
         change(&mut runs);
         overwrite(file, &(runs.concat() + "\n"));
@@ -64,20 +70,23 @@ impl Drop for NamedRun<'_> {
 
 impl Drop for CrashNotice {
     fn drop(&mut self) {
-        if let Some((shell, _)) = &mut self.watcher {
+        if let Some(Watcher { shell, .. }) = &mut self.watcher {
             // An error only means that the shell has already exited.
             let _ = shell.kill().and_then(|()| shell.wait());
         }
     }
 }
 
-fn start_watcher() -> Option<(Child, File)> {
+fn start_watcher() -> Option<Watcher> {
     #[cfg(unix)]
     let file = tempfile::tempfile().ok();
     #[cfg(not(unix))]
     let file = None::<File>;
-    let stdout = file.as_ref()?.try_clone().ok()?;
-    Command::new("/bin/sh").args(["-c", SCRIPT]).stdin(Stdio::piped()).stdout(stdout).spawn().ok().zip(file)
+    let file = file?;
+    let stdout = file.try_clone().ok()?;
+    let shell =
+        Command::new("/bin/sh").args(["-c", SCRIPT]).stdin(Stdio::piped()).stdout(stdout).spawn().ok()?;
+    Some(Watcher { shell, file })
 }
 
 /// Writes without moving the file position. The shell shares that position, and may start reading at any moment.

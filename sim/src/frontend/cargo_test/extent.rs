@@ -20,27 +20,31 @@ impl Extent {
     pub(super) fn resolve(&self, scenarios: &Scenarios, environment: &Environment) -> (Selection, Effort) {
         let is_mix = matches!(scenarios, Scenarios::Mix);
         let has_further_seeds = environment.seed.is_none() && !matches!(scenarios, Scenarios::Corpus(_));
-        let time = self.time.filter(|_| has_further_seeds);
+        let time = if has_further_seeds { self.time } else { None };
         let own_count = match time {
-            // The generators of the mix take turns, and a seed of a server's mix can take an hour.
-            Some(_) => u64::from(!is_mix),
+            // With a time limit, the mix need not finish any seed: its generators take turns, and one seed of a
+            // server's mix can take an hour.
+            Some(_) if is_mix => 0,
+            Some(_) => 1,
             None => self.seeds.end.saturating_sub(self.seeds.start),
         };
         // A test with a single seed is about that one run, like a case of a property test, so it never gets more seeds.
         let can_grow = has_further_seeds && (is_mix || time.is_some() || 1 < own_count);
-        let raised_time = environment.time.filter(|_| can_grow);
-        let (start, count) = match environment.seeds.as_ref().filter(|_| can_grow) {
+        let raised_time = if can_grow { environment.time } else { None };
+        let more_seeds = if can_grow { environment.seeds.as_ref() } else { None };
+        let has_time_limit = time.is_some() || raised_time.is_some();
+        let (start, count) = match more_seeds {
             None => (self.seeds.start, own_count),
             Some(MoreSeeds::AtLeast(count)) => (self.seeds.start, own_count.max(*count)),
             // With a time limit, only the start of the range matters, because the range is usually far too long to finish.
-            Some(MoreSeeds::Instead(seeds)) if raised_time.or(time).is_some() => (seeds.start, own_count),
+            Some(MoreSeeds::Instead(seeds)) if has_time_limit => (seeds.start, own_count),
             Some(MoreSeeds::Instead(seeds)) => (seeds.start, seeds.end - seeds.start),
         };
         let selection = Selection {
             seeds: start..start.saturating_add(count),
             only_seed: environment.seed,
-            // The seed may come from a mutant that failed in a longer search.
-            has_mutants: time.is_some() || raised_time.is_some() || environment.seed.is_some(),
+            // A single seed includes the mutants too, because it may come from one that failed in a longer search.
+            has_mutants: has_time_limit || environment.seed.is_some(),
         };
         let jobs = self.jobs.map_or_else(|| Jobs::shared(environment.cores), Jobs::Own);
         let is_thorough = environment.seed.is_some();

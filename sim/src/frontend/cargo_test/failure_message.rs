@@ -30,7 +30,7 @@ pub(super) fn failure_message(
     announce: &mut dyn FnMut(&str),
 ) -> String {
     let notice = CrashNotice::new();
-    let _named = notice.begin(source.name(), seed);
+    let _listed_in_notice = notice.begin(source.name(), seed);
     if let Some(failure) = Failure::of(source.name(), source.argument(), seed, &outcome) {
         announce(&failure.notice());
     }
@@ -43,11 +43,15 @@ pub(super) fn failure_message(
         lines.extend([format!("{word} {rest}"), run_identity(report)]);
     }
     if let (Outcome::Finished(report), Some(recording)) = (&run.outcome, &run.recording) {
-        let violation_folder = folder.as_ref().filter(|_| report.verdict == Verdict::Violation);
-        let shrunk = violation_folder
-            .and_then(|folder| save_shrunk(simulator, (&source.scenario(seed), seed), recording, folder));
-        let explain_original = || Some(explanation(Some(source), run.explained()?, recording));
-        lines.extend(shrunk.or_else(explain_original).unwrap_or_default());
+        let violation_folder = if report.verdict == Verdict::Violation { folder.as_ref() } else { None };
+        // Explain the shrunk run if there is one, and otherwise the original.
+        if let Some(folder) = violation_folder
+            && let Some(shrunk) = save_shrunk(simulator, &source.scenario(seed), seed, recording, folder)
+        {
+            lines.extend(shrunk);
+        } else if let Some(original) = run.explained() {
+            lines.extend(explanation(Some(source), original, recording));
+        }
         let breaks_rule = report.evidence().can_be_followed();
         if breaks_rule && let Some(folder) = violation_folder {
             lines.push(harm_line(simulator.system(), folder));
@@ -99,8 +103,9 @@ pub(super) fn command_line(system: &SystemDescription, arguments: &str) -> Strin
 #[allow(clippy::disallowed_types, reason = "the clock ends the search, and no run sees it")]
 fn save_shrunk(
     simulator: &Simulator,
-    (scenario, seed): (&Scenario, u64),
-    whole: &Recording,
+    scenario: &Scenario,
+    seed: u64,
+    original: &Recording,
     dir: &Path,
 ) -> Option<Vec<String>> {
     let started = std::time::Instant::now();
@@ -112,11 +117,12 @@ fn save_shrunk(
         progress: &|_| {},
     };
     let shrunk = shrink::shrink(scenario, seed, &options).ok()?;
+    // The search for more failing seeds gets as much time again.
     let regression = shrunk.regression(simulator, &|| 2 * SHRINK_TIME <= started.elapsed());
     let (report, mut recording) = simulator
         .execute(RunRequest::new(&regression, shrunk.seed).recorded_within(RecordingLimit::END_ONLY));
     // Keep the original run's single-version comparison, in case shrinking has removed the old version.
-    recording.with_one_version.clone_from(&whole.with_one_version);
+    recording.with_one_version.clone_from(&original.with_one_version);
     compare_with_controls(simulator, &regression, &report, &mut recording);
     let save = |name: &str, kind: OutputKind, text: String| {
         kind.save(&dir.join(name), &text).ok().map(path_argument)

@@ -41,14 +41,16 @@ impl Assertion {
             Source::Fixed { file, .. } => file.is_none(),
             Source::Generated(_) => runs(batches) == 1,
         });
-        let earlier = LAST.take().filter(|last| is_generated && (&last.test, last.place) == (&test, place));
-        earlier.unwrap_or(Self { test, place, has_run: false, has_failed: false, short_failure: None })
+        match LAST.take() {
+            Some(last) if is_generated && last.test == test && last.place == place => last,
+            _ => Self { test, place, has_run: false, has_failed: false, short_failure: None },
+        }
     }
 
     /// Turns off the work that is too slow to repeat for each of hundreds of inputs.
     pub(super) fn limit(&self, effort: Effort) -> Effort {
         Effort {
-            raised_time: effort.raised_time.filter(|_| !self.has_run),
+            raised_time: if self.has_run { None } else { effort.raised_time },
             repeats: if self.has_failed { Repeats::None } else { effort.repeats },
             is_thorough: effort.is_thorough && !self.has_run,
             ..effort
@@ -88,9 +90,11 @@ impl Assertion {
                 .into(),
         );
         lines.extend(cause_line(&run));
-        // The seed alone would not repeat a generated scenario.
-        let replay = |folder| command_line(simulator.system(), &format!("replay {}", path_argument(folder)));
-        lines.extend(absolute_folder(&run).map(|folder| format!("Replay:  {}", replay(folder))));
+        // Replay the saved folder, because the seed alone would not repeat a generated scenario.
+        if let Some(folder) = absolute_folder(&run) {
+            let replay = command_line(simulator.system(), &format!("replay {}", path_argument(folder)));
+            lines.push(format!("Replay:  {replay}"));
+        }
         lines.join("\n")
     }
 }

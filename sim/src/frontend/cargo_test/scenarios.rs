@@ -48,6 +48,7 @@ pub(super) fn batches(
     let sources = match scenarios {
         Scenarios::Mix => {
             let mix = if has_mutants { Mix::with_mutants(system) } else { Mix::random(system) };
+            // No run of a mutant is required, so their range is empty.
             let required = |(source, seeds): (Source, Range<u64>)| match source.origin() {
                 Origin::Mutant => (source, seeds.start..seeds.start),
                 Origin::Fresh | Origin::Guided => (source, seeds),
@@ -62,8 +63,13 @@ pub(super) fn batches(
         Scenarios::Generator(name) => Ok(vec![Source::find_generator(&name, system)?]),
         Scenarios::Path(path) => {
             refuse_topic(&path, system)?;
-            let print_skipped = || skipped_paths(&path).iter().for_each(|path| print_now(&path.to_string()));
-            find_sources(&path, system).inspect(|_| print_skipped())
+            let sources = find_sources(&path, system);
+            if sources.is_ok() {
+                for skipped in skipped_paths(&path) {
+                    print_now(&skipped.to_string());
+                }
+            }
+            sources
         }
         Scenarios::Bundled(name) => find_sources(&bundled_name(&name), system),
         Scenarios::AllBundled => bundled_sources(system),

@@ -54,8 +54,13 @@ pub(super) struct TestRuns<'a, 'b> {
     pub(super) ends_test: &'b (dyn Fn(&RunReport) -> bool + Sync),
 }
 
-/// The index of a run's batch, the run's seed, and its outcome.
-type RunInBatch = (usize, u64, Outcome);
+/// The run that ended a test.
+struct LastRun {
+    /// The index of the run's batch.
+    position: usize,
+    seed: u64,
+    outcome: Outcome,
+}
 
 impl<'a> TestRuns<'a, '_> {
     /// Returns the first run that ends the test, with its source and seed. It passes every report up to that one to
@@ -68,16 +73,17 @@ impl<'a> TestRuns<'a, '_> {
         let last = if self.effort.repeats != Repeats::None && is_linked_state_machine(self.simulator) {
             self.sweep_with_spot_checks(&claim, count)?
         } else {
-            self.sweep(&claim, &AtomicBool::new(false), count)?
+            let never_interrupted = AtomicBool::new(false);
+            self.sweep(&claim, &never_interrupted, count)?
         };
-        Ok(last.map(|(position, seed, outcome)| (&self.batches[position].source, seed, outcome)))
+        Ok(last.map(|LastRun { position, seed, outcome }| (&self.batches[position].source, seed, outcome)))
     }
 
     fn sweep_with_spot_checks(
         &self,
         claim: &Claim<'_>,
         count: &mut dyn FnMut(usize, &RunReport),
-    ) -> Result<Option<RunInBatch>, String> {
+    ) -> Result<Option<LastRun>, String> {
         let mut checks = SpotChecks::new(self.simulator, self.batches, self.effort.jobs.most());
         if self.effort.is_thorough {
             checks = checks.thorough();
@@ -95,9 +101,10 @@ impl<'a> TestRuns<'a, '_> {
             checks.end_pauses();
             last
         })?;
-        let confirmed =
-            last.map(|(position, seed, outcome)| (position, seed, checks.confirm(position, outcome)));
-        Ok(confirmed.or_else(|| checks.difference()))
+        Ok(match last {
+            Some(run) => Some(LastRun { outcome: checks.confirm(run.position, run.outcome), ..run }),
+            None => checks.difference().map(|(position, seed, outcome)| LastRun { position, seed, outcome }),
+        })
     }
 
     fn sweep(
@@ -105,7 +112,7 @@ impl<'a> TestRuns<'a, '_> {
         claim: &Claim<'_>,
         interrupt: &AtomicBool,
         count: &mut dyn FnMut(usize, &RunReport),
-    ) -> Result<Option<RunInBatch>, String> {
+    ) -> Result<Option<LastRun>, String> {
         let mut batches = self.batches.to_vec();
         let time = self.effort.total_time();
         if time.is_some() {
@@ -124,34 +131,37 @@ impl<'a> TestRuns<'a, '_> {
                 time.is_some_and(|time| time <= started.elapsed()) && shared.has_begun_required_runs()
             },
             interrupt,
-            // Aborting the runs in progress would abort the runs of other tests too.
+            // Let the runs in progress finish, because aborting them would abort the runs of other tests too.
             end_started_runs: &|| {},
             one_job_for: Duration::ZERO,
             free_cores: &|| claim.cores(),
         };
         let mut last = None;
-        // The summary is only kept for as long as every run has been undecided.
+        // Stop early if the first runs are all undecided. This summary counts them, until a run is decided.
         let mut undecided = Some(Summary::of(&batches));
         limits.sweep(&shared, runs(&batches), self.effort.jobs.most(), &mut |run| {
             let EndedRun { position, seed, outcome, ends_test } = run;
             if let Outcome::Finished(report) = &outcome {
                 count(position, report);
-                undecided.take_if(|_| report.verdict != Verdict::Cutoff);
+                if report.verdict != Verdict::Cutoff {
+                    undecided = None;
+                }
             }
             if ends_test {
-                last = Some((position, seed, outcome));
+                last = Some(LastRun { position, seed, outcome });
                 return ControlFlow::Break(());
             }
             let Some(summary) = &mut undecided else { return ControlFlow::Continue(()) };
             summary.count_run(position, (batches[position].source.argument(), seed), &outcome);
             if summary.stop_if_undecided() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         });
-        match undecided.as_ref().and_then(|summary| summary.early_stop().zip(summary.undecided.first())) {
-            Some((text, run)) => {
-                Err(format!("{text}\n{} seed {}: UNDECIDED {}", run.argument, run.seed, run.reason()))
-            }
-            None => Ok(last),
+        if let Some(summary) = &undecided
+            && let Some(why) = summary.early_stop()
+            && let Some(run) = summary.undecided.first()
+        {
+            return Err(format!("{why}\n{} seed {}: UNDECIDED {}", run.argument, run.seed, run.reason()));
         }
+        Ok(last)
     }
 }
 
@@ -191,11 +201,12 @@ impl NumberedRuns for SharedRuns<'_> {
         let (position, seed) = self.turns.locate(number);
         self.required[position].update(Ordering::Relaxed, Ordering::Relaxed, |left| left.saturating_sub(1));
         let source = &batches[position].source;
-        let _named = self.notice.begin(source.name(), seed);
+        let _listed_in_notice = self.notice.begin(source.name(), seed);
         let run = |scenario: &Scenario, seed| simulator.run(scenario, seed);
         let run_again: Runner<'_> =
             &|scenario, seed| simulator.execute(RunRequest::new(scenario, seed).repeated()).0;
-        let outcome = run_seed(source, seed, (effort.repeats == Repeats::All).then_some(run_again), &run);
+        let second_run = if effort.repeats == Repeats::All { Some(run_again) } else { None };
+        let outcome = run_seed(source, seed, second_run, &run);
         let ends_test = match &outcome {
             Outcome::Finished(report) => ends_test(report),
             Outcome::Differed { .. } | Outcome::Panicked(_) => true,

@@ -9,7 +9,7 @@ use seaworthy_engine::scenarios::model::{Action, Messages};
 const ATTEMPTS: u64 = 8;
 
 /// A node that is behind needs one campaign to learn the term, and one to win.
-const PLAIN_ATTEMPTS: u64 = 2;
+const ATTEMPTS_BEFORE_FIRING_TIMERS: u64 = 2;
 
 /// The first attempt waits for this many message delays. Later attempts wait longer, because some libraries only send
 /// when they tick.
@@ -25,7 +25,7 @@ impl Timeline<'_> {
                 return;
             }
             // By now, either the voters still trust another leader, or the node ignores `campaign`.
-            if PLAIN_ATTEMPTS < attempt && self.run.can_fire_timer(node) {
+            if ATTEMPTS_BEFORE_FIRING_TIMERS < attempt && self.run.can_fire_timer(node) {
                 self.make_voters_forget_leader(node);
                 self.act(Action::FireTimer(node.into()));
             } else {
@@ -36,7 +36,7 @@ impl Timeline<'_> {
         assert!(
             self.leads(node),
             "{node} lost {ATTEMPTS} elections. It must reach a quorum whose logs are no newer than its own, and their votes must not be held.{}",
-            self.states()
+            self.describe_nodes()
         );
     }
 
@@ -59,12 +59,13 @@ impl Timeline<'_> {
                 continue;
             }
             let from_voter = Messages::all().from(voter.get());
-            let older = self.count_pending(&from_voter);
+            let pending_before = self.count_pending(&from_voter);
             self.act(Action::FireTimer(voter.into()));
             if self.run.can_finish_sync(voter) {
                 self.act(Action::FinishSync(voter.into()));
             }
-            for newest in (older + 1..=self.count_pending(&from_voter)).rev() {
+            // Drop the newest first, so that the others keep their numbers.
+            for newest in (pending_before + 1..=self.count_pending(&from_voter)).rev() {
                 self.act(Action::Drop(Box::new(from_voter.clone().nth(newest))));
             }
         }

@@ -35,16 +35,25 @@ pub(super) struct LiveTest {
 struct BodyDriver<'a> {
     body: Body<'a>,
     system: &'a SystemDescription,
-    result: Mutex<(Calls, Option<Panic>)>,
+    result: Mutex<BodyResult>,
+}
+
+#[derive(Default)]
+struct BodyResult {
+    calls: Calls,
+    panic: Option<Panic>,
 }
 
 impl Driver for BodyDriver<'_> {
     fn drive(&self, run: &mut dyn LiveRun) {
         let mut calls = Calls::default();
         let panic = catch_panic(|| (self.body)(Timeline::start(run, self.system, &mut calls))).err();
-        // A scenario's `duration` includes the events of its last instant.
-        calls.has_run_ended |= run.run_before(calls.now + Span(1)).is_err() && panic.is_none();
-        *self.result.lock().expect("nothing panics with the lock") = (calls, panic);
+        // Handle the events of the last instant too, because the recorded scenario's `duration` includes them.
+        let ends_in_last_instant = run.run_before(calls.now + Span(1)).is_err();
+        if ends_in_last_instant && panic.is_none() {
+            calls.has_run_ended = true;
+        }
+        *self.result.lock().expect("nothing panics with the lock") = BodyResult { calls, panic };
     }
 }
 
@@ -53,15 +62,16 @@ impl LiveTest {
     pub(super) fn run(simulator: &Simulator, base: &Scenario, seed: u64, body: Body<'_>) -> Self {
         let driver = BodyDriver { body, system: simulator.system(), result: Mutex::default() };
         let endless = Scenario { duration: MAX_SPAN, expect: Vec::new(), ..base.clone() };
-        let (report, _) =
-            simulator.execute(RunRequest { driver: Some(&driver), ..unchecked(&endless, seed) });
-        let (calls, panic) = driver.result.into_inner().expect("nothing panics with the lock");
+        let (report, _) = simulator
+            .execute(RunRequest { driver: Some(&driver), ..request_without_checkers(&endless, seed) });
+        let BodyResult { calls, panic } = driver.result.into_inner().expect("nothing panics with the lock");
         let whole = Scenario { timeline: calls.events, duration: calls.now.since_start(), ..base.clone() };
         let is_complete = panic.is_none() && !calls.has_run_ended;
         Self {
-            scenario: if is_complete { whole } else { without_ending(whole) },
+            scenario: if is_complete { whole } else { without_final_checks(whole) },
             seed,
-            panic: panic.filter(|_| !calls.has_run_ended),
+            // When the run ends, the timeline unwinds out of the body. That is not the body's own panic.
+            panic: if calls.has_run_ended { None } else { panic },
             places: calls.places,
             report,
         }
@@ -69,9 +79,12 @@ impl LiveTest {
 
     /// Runs the recorded scenario, and returns both reports if it does not reproduce the live run.
     pub(super) fn difference(&self, simulator: &Simulator) -> Option<Outcome> {
-        let (second, _) = simulator.execute(unchecked(&without_ending(self.scenario.clone()), self.seed));
-        (second.fingerprint != self.report.fingerprint)
-            .then(|| Outcome::Differed { first: Box::new(self.report.clone()), second: Box::new(second) })
+        let (second, _) = simulator
+            .execute(request_without_checkers(&without_final_checks(self.scenario.clone()), self.seed));
+        if second.fingerprint == self.report.fingerprint {
+            return None;
+        }
+        Some(Outcome::Differed { first: Box::new(self.report.clone()), second: Box::new(second) })
     }
 
     /// Says where the test was at this time of the run.
@@ -87,11 +100,11 @@ impl LiveTest {
     }
 }
 
-fn unchecked(scenario: &Scenario, seed: u64) -> RunRequest<'_> {
+fn request_without_checkers(scenario: &Scenario, seed: u64) -> RunRequest<'_> {
     RunRequest::new(scenario, seed).with_options(Options { check: false, ..Options::default() })
 }
 
 /// Removes the checks at the end of a run, which are recovery and the expectations.
-fn without_ending(scenario: Scenario) -> Scenario {
+fn without_final_checks(scenario: Scenario) -> Scenario {
     Scenario { liveness: Liveness { check: false, ..Liveness::default() }, expect: Vec::new(), ..scenario }
 }

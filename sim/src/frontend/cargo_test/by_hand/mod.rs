@@ -138,9 +138,11 @@ impl Plan {
             if let Err(message) =
                 check(simulator, &[batch(&test)], effort, &demands, &KnownFile::default(), out)
             {
-                let violation = simulator.run(&test.scenario, seed).violation;
-                let call = violation.map(|found| format!("\n{}", test.call_line(found.at)));
-                return Err(message + &call.unwrap_or_default());
+                // Run it once more to learn the time of the violation, and so the call that was in progress.
+                return Err(match simulator.run(&test.scenario, seed).violation {
+                    Some(found) => format!("{message}\n{}", test.call_line(found.at)),
+                    None => message,
+                });
             }
         }
         Ok(())
@@ -157,12 +159,12 @@ impl Plan {
         for seed in seeds {
             let test = self.run(simulator, seed, body, &out_of_environment())?;
             let report = simulator.run(&test.scenario, seed);
-            let has_violated = report.violated() == Some(property);
+            let is_expected_property = report.violated() == Some(property);
             let Some(found) = report.violation else {
                 return Err(format!("seed {seed} should violate {property}, but violates nothing"));
             };
             let call = test.call_line(found.at);
-            if !has_violated {
+            if !is_expected_property {
                 return Err(format!("seed {seed} should violate {property}, but violates {found}\n{call}"));
             }
             if first.is_none() {
@@ -217,7 +219,10 @@ impl Plan {
         let environment = Environment { time: None, ..Environment::read()? };
         let (selection, effort) =
             extent.resolve(&Scenarios::InCode(Box::new(self.base.clone())), &environment);
-        let seeds = selection.only_seed.map_or_else(|| Vec::from_iter(selection.seeds), |seed| vec![seed]);
+        let seeds = match selection.only_seed {
+            Some(seed) => vec![seed],
+            None => Vec::from_iter(selection.seeds),
+        };
         if seeds.is_empty() {
             return Err("no seed to run: the range is empty".to_owned());
         }

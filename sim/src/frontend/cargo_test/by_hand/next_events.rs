@@ -77,8 +77,8 @@ impl Timeline<'_> {
         for facts in self.run.pending_messages() {
             let earlier = kinds_by_link.get_or_default((facts.from, facts.to));
             if earlier.is_empty() || !self.run.has_ordered_links() {
-                let equal = earlier.iter().filter(|kind| facts.kind.covers(**kind)).count();
-                deliverable.push(pending_message(&facts, equal as u32 + 1));
+                let earlier_of_kind = earlier.iter().filter(|kind| facts.kind.covers(**kind)).count();
+                deliverable.push(pending_message(&facts, earlier_of_kind as u32 + 1));
             }
             earlier.push(facts.kind);
         }
@@ -92,7 +92,7 @@ impl Timeline<'_> {
     /// Delivers, copies or drops pending messages. Panics if there are none, because the test has then already gone wrong.
     #[track_caller]
     pub(super) fn act_on_pending(&mut self, action: fn(Box<Messages>) -> Action, messages: Messages) {
-        let messages = self.own_kinds(messages);
+        let messages = self.with_system_kind(messages);
         if self.count_pending(&messages) < messages.nth.unwrap_or(1) {
             let pending = self.run.pending_messages();
             let lines =

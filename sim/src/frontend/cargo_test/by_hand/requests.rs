@@ -58,9 +58,10 @@ impl<Answer: Clone + 'static> Requests<Answer> {
         stay: bool,
     ) -> SentRequest {
         let request = SentRequest(self.all.len());
-        let position = self.latest.iter().position(|latest| self.has_ended(timeline, *latest));
-        let position = position.unwrap_or(self.latest.len());
+        let idle_client = self.latest.iter().position(|latest| self.has_ended(timeline, *latest));
+        let position = idle_client.unwrap_or(self.latest.len());
         if let Some(&previous) = self.latest.get(position) {
+            // The live run only holds a client's last answer, so copy it before the client is reused.
             self.all[previous.0] = Request::Ended(self.answer(timeline, previous));
             self.latest[position] = request;
         } else {

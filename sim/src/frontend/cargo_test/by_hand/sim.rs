@@ -49,11 +49,12 @@ impl<'a, S: Simulated> Sim<'a, S> {
     pub fn request<Form>(&mut self, command: impl IntoCommand<S::Application, Form>) -> AnswerOf<S> {
         let command = command.into_text(&self.text);
         let leader = self.timeline.run.leader().map(Target::from);
-        let request = self.requests.send(&mut self.timeline, command.clone(), leader, false);
+        let stays_at_node = false;
+        let request = self.requests.send(&mut self.timeline, command.clone(), leader, stays_at_node);
         self.timeline.run_until(MAX_SPAN, |timeline| self.requests.has_ended(timeline, request));
         match self.answer(request) {
             Some(answer) => answer,
-            None => panic!("the client got no answer to `{command}`.{}", self.timeline.states()),
+            None => panic!("the client got no answer to `{command}`.{}", self.timeline.describe_nodes()),
         }
     }
 
@@ -63,7 +64,9 @@ impl<'a, S: Simulated> Sim<'a, S> {
     /// needs a quorum too.
     #[track_caller]
     pub fn send<Form>(&mut self, node: u64, command: impl IntoCommand<S::Application, Form>) -> SentRequest {
-        self.requests.send(&mut self.timeline, command.into_text(&self.text), Some(Target::Node(node)), true)
+        let command = command.into_text(&self.text);
+        let stays_at_node = true;
+        self.requests.send(&mut self.timeline, command, Some(Target::Node(node)), stays_at_node)
     }
 
     /// Returns the answer to a request, or `None` if its client is still waiting or has given up.
@@ -79,13 +82,13 @@ impl<S: Simulated> Sim<'_, S> {
     /// messages wait behind them. A held message survives a later cut of its link.
     #[track_caller]
     pub fn hold(&mut self, messages: Messages) {
-        self.timeline.act(Action::Hold(self.timeline.own_kinds(messages)));
+        self.timeline.act(Action::Hold(self.timeline.with_system_kind(messages)));
     }
 
     /// Stops holding the selected messages, and delivers those that were held. `Messages::all()` ends every hold.
     #[track_caller]
     pub fn release(&mut self, messages: Messages) {
-        self.timeline.act(Action::Release(self.timeline.own_kinds(messages)));
+        self.timeline.act(Action::Release(self.timeline.with_system_kind(messages)));
     }
 
     /// Delivers the selected messages now, oldest first, whether they are held or in flight. On an ordered link, the messages ahead of
@@ -187,7 +190,7 @@ impl<S: Simulated> Sim<'_, S> {
             assert!(
                 self.timeline.now() < limit,
                 "the condition is still false after {patience}.{}",
-                self.timeline.states()
+                self.timeline.describe_nodes()
             );
             self.timeline.run_next_instant(limit);
         }

@@ -11,10 +11,10 @@ use std::panic::{Location, resume_unwind};
 
 /// The time that an action takes. Within an instant, a timeline's actions come before all other events, so the next
 /// action can only see this one's consequences if it happens at a later instant.
-const TICK: Span = Span::micros(1);
+const ACTION_TIME: Span = Span::micros(1);
 
 /// The delay before the first action, which gives the nodes time to start.
-const START: Span = Span::millis(1);
+const STARTUP_TIME: Span = Span::millis(1);
 
 /// The record of a test's calls so far.
 #[derive(Default)]
@@ -45,7 +45,7 @@ impl<'a> Timeline<'a> {
     ) -> Self {
         let draft = run.scenario().clone();
         let mut timeline = Self { run, system, calls, draft };
-        timeline.advance_to(Time::ZERO + START);
+        timeline.advance_to(Time::ZERO + STARTUP_TIME);
         timeline
     }
 
@@ -69,9 +69,10 @@ impl<'a> Timeline<'a> {
         self.note_call();
         let result = self.run.apply(now, &event.action);
         self.calls.events.push(event);
-        self.calls.now = now + TICK;
+        // Set the time already, because the next line may unwind, and the recorded scenario must still cover the action.
+        self.calls.now = now + ACTION_TIME;
         self.leave_test_if_ended(result);
-        self.advance_to(now + TICK);
+        self.advance_to(now + ACTION_TIME);
     }
 
     /// Parses an action by splicing it into the test's scenario as the only event of the timeline.
@@ -113,7 +114,7 @@ impl<'a> Timeline<'a> {
     }
 
     fn advance_to(&mut self, time: Time) {
-        let time = Time(time.0.next_multiple_of(TICK.0));
+        let time = Time(time.0.next_multiple_of(ACTION_TIME.0));
         self.calls.now = time;
         let result = self.run.run_before(time);
         self.leave_test_if_ended(result);
@@ -148,7 +149,7 @@ impl<'a> Timeline<'a> {
 
     /// Treats the message kind as one of the system's own if the system exposes no Raft state, even if Raft has a
     /// message of the same name.
-    pub(super) fn own_kinds(&self, mut messages: Messages) -> Box<Messages> {
+    pub(super) fn with_system_kind(&self, mut messages: Messages) -> Box<Messages> {
         if !self.system.shows_raft_state() {
             messages.kind = messages.kind.map(|kind| MessageKind::Other(MessageName::from(kind.to_string())));
         }
@@ -156,7 +157,7 @@ impl<'a> Timeline<'a> {
     }
 
     /// Describes the state of each node, for the panic message of a call that failed.
-    pub(super) fn states(&self) -> String {
+    pub(super) fn describe_nodes(&self) -> String {
         let state = |node: NodeId| {
             let view = self.run.view(node);
             match self.run.replica(node) {
