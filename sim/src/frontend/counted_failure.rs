@@ -32,7 +32,9 @@ fn culprit<'a>(bugs: &'a [String], fails_with: &dyn Fn(&[String]) -> bool) -> Op
         let (first, second) = suspects.split_at(suspects.len() / 2);
         suspects = [first, second].into_iter().find(|half| fails_with(half))?;
     }
-    suspects.first().filter(|_| bugs.len() == 1 || !fails_with(&[]))
+    let suspect = suspects.first()?;
+    let fails_without_bugs = 1 < bugs.len() && fails_with(&[]);
+    if fails_without_bugs { None } else { Some(suspect) }
 }
 
 #[cfg(test)]

@@ -25,6 +25,19 @@ const EVENTS_MAX: usize = 200;
 /// The number of node ids, which start at 1. The server under test is node 1.
 const SERVERS: u64 = 5;
 
+/// An event's kind is its first byte, modulo this number.
+const KINDS: u8 = 32;
+
+/// An event is also a probe if its first byte is at least this, which holds for a quarter of all events.
+const PROBE_BYTE_MIN: u8 = 192;
+
+/// How many of the server's latest messages an event can answer.
+const RECENT_MESSAGES: usize = 16;
+
+const START_TIME: Instant = Instant(1 << 40);
+const LEASE_DRIFT_PPM: u32 = 10_000;
+const SMALL_CHUNK_BYTES: usize = 8;
+
 /// The configuration of the server, and the state from which it starts.
 #[derive(Arbitrary, Debug)]
 struct Header {
@@ -34,13 +47,14 @@ struct Header {
     log: u8,
     snapshots: u8,
     trailing: u8,
+    /// Bit 0: the smallest batches and queues. Bit 1: small snapshot chunks. The whole byte is also the server's seed.
     limits: u8,
 }
 
 /// One event. Each byte is reduced to a valid range when it is used.
 #[derive(Arbitrary, Clone, Copy, Debug)]
 pub(super) struct Event {
-    /// Selects the event, modulo 32: 0 to 9 are the driver's events, and the rest are messages.
+    /// Selects the event, modulo [`KINDS`]: 0 to 9 are the driver's events, and the rest are messages.
     kind: u8,
     peer: u8,
     term: u8,
@@ -62,29 +76,31 @@ pub(super) fn read<F: Bugs>(bytes: &[u8], bugs: F) -> (Server<F>, Vec<Event>) {
 
 impl Header {
     fn server<F: Bugs>(&self, bugs: F) -> Server<F> {
-        let flag = |bit: u8| (self.flags >> bit) & 1 == 1;
+        let flag = |bit| has_bit(self.flags, bit);
         let pre_vote = !flag(0);
         let check_quorum = !flag(1);
         let has_leases = flag(2) && check_quorum;
         let is_learner = flag(3);
         let is_blank = flag(4);
-        let limit = |default: usize| if self.limits & 1 == 1 { 1 } else { default };
+        let has_small_limits = has_bit(self.limits, 0);
+        let has_small_chunks = has_bit(self.limits, 1);
+        let limit = |default: usize| if has_small_limits { 1 } else { default };
         let defaults = Config::new(NodeId::new(1), u64::from(self.limits));
         let config = Config {
             pre_vote,
             check_quorum,
-            lease_drift_ppm: has_leases.then_some(10_000),
+            lease_drift_ppm: has_leases.then_some(LEASE_DRIFT_PPM),
             max_batch_entries: limit(defaults.max_batch_entries),
             max_inflight_messages: limit(defaults.max_inflight_messages),
             max_apply_entries: limit(defaults.max_apply_entries),
             max_pending_reads: limit(defaults.max_pending_reads),
             snapshot_interval: NonZeroU64::new(u64::from(self.snapshots) % 4),
             trailing_entries: u64::from(self.trailing) % 4,
-            max_chunk_bytes: if self.limits & 2 == 2 { 8 } else { defaults.max_chunk_bytes },
+            max_chunk_bytes: if has_small_chunks { SMALL_CHUNK_BYTES } else { defaults.max_chunk_bytes },
             ..defaults
         };
         let durable = if is_blank { DurableState::default() } else { self.founding(is_learner) };
-        Server::new(config, durable, Instant(1 << 40), bugs)
+        Server::new(config, durable, START_TIME, bugs)
     }
 
     /// The durable state of a founding member, with up to seven entries of up to three terms.
@@ -97,10 +113,10 @@ impl Header {
         };
         let mut durable = founding_disk::<Store>(membership, Limits::default());
         let count = u64::from(self.log) % 8;
-        let entry = |index| Entry {
-            id: EntryId::new(1 + u64::from(self.log) / 64 * index / 8, index),
-            payload: Payload::Noop,
-        };
+        // The byte's two highest bits say by how much the term grows in eight entries.
+        let term_growth = u64::from(self.log) / 64;
+        let entry =
+            |index| Entry { id: EntryId::new(1 + term_growth * index / 8, index), payload: Payload::Noop };
         if count > 0 {
             durable.persist(Record::HardState(HardState { term: Term(4), vote: None }));
             durable.persist(Record::Append((1..=count).map(entry).collect()));
@@ -112,13 +128,12 @@ impl Header {
 impl Event {
     /// Whether the target `restart_equivalence` compares the server with a restarted one before this event.
     pub(super) fn is_probe(self) -> bool {
-        // This is true for a quarter of all events.
-        self.kind >= 192
+        PROBE_BYTE_MIN <= self.kind
     }
 
     /// Applies the event to `server`.
     pub(super) fn apply_to(self, server: &mut Server<impl Bugs>) {
-        match self.kind % 32 {
+        match self.kind % KINDS {
             0 => {
                 server.now = server.now.max(server.raft.deadline());
                 server.step(Input::Timeout);
@@ -126,7 +141,10 @@ impl Event {
             1 => server.now = server.now + Duration::from_millis(u64::from(self.details)),
             2 => server.persist(1),
             3 => server.persist_all(),
-            4 => *server = server.restarted(usize::from(self.details) % (server.pending() + 1)),
+            4 => {
+                let surviving_writes = usize::from(self.details) % (server.pending() + 1);
+                *server = server.restarted(surviving_writes);
+            }
             5 => server.step(Input::Campaign),
             6..=8 => self.request(server),
             9 => self.instruct(server),
@@ -142,20 +160,20 @@ impl Event {
         let view = server.raft.view();
         let term = Term(view.term.0.saturating_add(1 + u64::from(self.term % 4)));
         let last = self.id(server);
-        let body = if self.details & 1 == 1 {
+        let asks_for_vote = has_bit(self.details, 0);
+        let body = if asks_for_vote {
             Body::RequestVote { last, transfer: true }
         } else if view.commit <= last.index && last.term <= term {
-            let entries = Event { term: 7, ..self }.entries(server, last);
+            const ENTRY_TERMS_AHEAD: u8 = 7;
+            let entries = Event { term: ENTRY_TERMS_AHEAD, ..self }.entries(server, last);
             Body::AppendEntries { prev: last, entries, commit: view.commit, round: Round(1) }
         } else {
             return None;
         };
-        (self.peer() != server.config.id).then_some(Message {
-            from: self.peer(),
-            to: server.config.id,
-            term,
-            body,
-        })
+        if self.peer() == server.config.id {
+            return None;
+        }
+        Some(Message { from: self.peer(), to: server.config.id, term, body })
     }
 
     fn peer(self) -> NodeId {
@@ -163,6 +181,7 @@ impl Event {
     }
 
     fn request(self, server: &mut Server<impl Bugs>) {
+        // The last of these doesn't parse, and stands for registering a session.
         const COMMANDS: [&str; 4] = ["SET a 1", "GET a", "APPEND a x", "SADD"];
         let mode = [ReadMode::Leader, ReadMode::Follower, ReadMode::Lease, ReadMode::Stale]
             [usize::from(self.peer) % 4];
@@ -175,19 +194,16 @@ impl Event {
     }
 
     fn instruct(self, server: &mut Server<impl Bugs>) {
-        let changes = |all: &[fn(NodeId) -> Change]| {
-            let change = |(offset, change): (u64, &fn(NodeId) -> Change)| {
-                change(NodeId::new((u64::from(self.peer) + offset) % SERVERS + 1))
-            };
-            Instruction::ChangeMembership((0..).zip(all).map(change).collect())
-        };
+        let peer = self.peer();
+        let next_peer = NodeId::new((u64::from(self.peer) + 1) % SERVERS + 1);
+        let changes = |all: &[Change]| Instruction::ChangeMembership(all.to_vec());
         let instruction = match self.details % 8 {
-            0 => changes(&[Change::AddVoter]),
-            1 => changes(&[Change::Remove]),
-            2 => changes(&[Change::AddLearner]),
-            3 => changes(&[Change::AddVoter, Change::Remove]),
+            0 => changes(&[Change::AddVoter(peer)]),
+            1 => changes(&[Change::Remove(peer)]),
+            2 => changes(&[Change::AddLearner(peer)]),
+            3 => changes(&[Change::AddVoter(peer), Change::Remove(next_peer)]),
             4 => changes(&[]),
-            5 => Instruction::TransferLeadership(self.peer()),
+            5 => Instruction::TransferLeadership(peer),
             6 => Instruction::StepDown,
             _ => Instruction::TakeSnapshot,
         };
@@ -197,11 +213,15 @@ impl Event {
 
     /// A term close to that of the server, or a very large one.
     fn term(self, server: &Server<impl Bugs>) -> Term {
-        let now = server.raft.view().term.0;
+        let current = server.raft.view().term.0;
         Term(match self.term {
             255 => u64::MAX,
             254 => u64::MAX / 2,
-            near => (now + u64::from(near % 8)).saturating_sub(if near & 8 == 8 { 2 } else { 0 }),
+            byte => {
+                let ahead = u64::from(byte % 8);
+                let back = if has_bit(byte, 3) { 2 } else { 0 };
+                (current + ahead).saturating_sub(back)
+            }
         })
     }
 
@@ -212,24 +232,24 @@ impl Event {
         let points = [view.last.index.0, view.commit.0, server.raft.node().log().base().index.0, 0];
         let index = match self.index {
             255 => u64::MAX,
-            near => (points[usize::from(near) / 16 % 4] + u64::from(near % 4))
-                .saturating_sub(u64::from(near / 4 % 4)),
+            byte => {
+                let ahead = u64::from(two_bits(byte, 0));
+                let back = u64::from(two_bits(byte, 2));
+                let point = points[usize::from(two_bits(byte, 4))];
+                (point + ahead).saturating_sub(back)
+            }
         };
         let index = LogIndex(index);
-        let known = server.raft.node().log().term(index).filter(|_| self.index & 64 == 0);
-        EntryId { term: known.unwrap_or(self.term(server)), index }
+        let has_arbitrary_term = has_bit(self.index, 6);
+        let term_in_log = if has_arbitrary_term { None } else { server.raft.node().log().term(index) };
+        EntryId { term: term_in_log.unwrap_or(self.term(server)), index }
     }
 
     fn message(self, server: &Server<impl Bugs>) -> Message {
         let id = self.id(server);
-        let granted = self.details & 1 == 1;
-        let round = last_sent(server, |body| match body {
-            Body::AppendEntries { round, .. } => Some(*round),
-            Body::InstallSnapshot(chunk) => Some(chunk.round),
-            _ => None,
-        });
-        let round = round.filter(|_| self.details & 64 == 0).unwrap_or(Round(u64::from(self.details)));
-        let body = match self.kind % 32 {
+        let flag = has_bit(self.details, 0);
+        let round = self.round(server);
+        let body = match self.kind % KINDS {
             10..=12 => Body::AppendEntries {
                 prev: id,
                 entries: self.entries(server, id),
@@ -244,10 +264,10 @@ impl Event {
                 let refused = LogIndex(id.index.0.wrapping_add(u64::from(self.details % 4)));
                 Body::AppendReply { round, outcome: AppendOutcome::Rejected { refused, hint: id } }
             }
-            16 | 17 => Body::RequestVote { last: id, transfer: granted },
-            18 | 19 => Body::VoteReply { granted },
+            16 | 17 => Body::RequestVote { last: id, transfer: flag },
+            18 | 19 => Body::VoteReply { granted: flag },
             20 => Body::PreVote { last: id },
-            21 => Body::PreVoteReply { granted },
+            21 => Body::PreVoteReply { granted: flag },
             22 | 23 => self.chunk(server, id, round),
             24 => {
                 let known = last_sent(server, |body| match body {
@@ -273,8 +293,22 @@ impl Event {
         Message { from: self.peer(), to: server.config.id, term: self.term(server), body }
     }
 
+    /// The round that the server has sent last, or an arbitrary one.
+    fn round(self, server: &Server<impl Bugs>) -> Round {
+        let latest = last_sent(server, |body| match body {
+            Body::AppendEntries { round, .. } => Some(*round),
+            Body::InstallSnapshot(chunk) => Some(chunk.round),
+            _ => None,
+        });
+        let is_arbitrary = has_bit(self.details, 6);
+        match latest {
+            Some(round) if !is_arbitrary => round,
+            _ => Round(u64::from(self.details)),
+        }
+    }
+
     fn commit(self, prev: EntryId) -> LogIndex {
-        LogIndex(match self.details / 16 % 4 {
+        LogIndex(match two_bits(self.details, 4) {
             0 => 0,
             1 => prev.index.0,
             2 => prev.index.0.saturating_add(u64::from(self.details % 4)),
@@ -285,8 +319,9 @@ impl Event {
     /// Up to three entries, which usually follow `prev`.
     fn entries(self, server: &Server<impl Bugs>, prev: EntryId) -> Vec<Entry> {
         let term = self.term(server).max(prev.term);
-        let first = if self.details == 255 { prev.index.0 } else { prev.index.0.wrapping_add(1) };
-        let payload = match self.details / 4 % 4 {
+        let overlaps_prev = self.details == u8::MAX;
+        let first = if overlaps_prev { prev.index.0 } else { prev.index.0.wrapping_add(1) };
+        let payload = match two_bits(self.details, 2) {
             0 => Payload::Noop,
             1 => Payload::Data(Bytes::from("SET a 1")),
             2 => Payload::Data(
@@ -305,15 +340,13 @@ impl Event {
     /// A chunk of a snapshot. The snapshot is either invalid data or an empty store, so that the chunks of several messages
     /// can fit together.
     fn chunk(self, server: &Server<impl Bugs>, last: EntryId, round: Round) -> Body {
-        let data = if self.details & 2 == 2 {
-            Bytes::from("nonsense")
-        } else {
-            StateMachine::new(Limits::default()).encode()
-        };
-        let membership = Membership::new((1..=u64::from(self.details / 4) % 4).map(NodeId::new));
+        let is_invalid = has_bit(self.details, 1);
+        let data =
+            if is_invalid { Bytes::from("nonsense") } else { StateMachine::new(Limits::default()).encode() };
+        let membership = Membership::new((1..=u64::from(two_bits(self.details, 2))).map(NodeId::new));
         let snapshot = Snapshot { last, membership: membership.clone(), data: data.clone().into() }.id();
         let middle = data.len() / 2;
-        let (offset, bytes) = match self.details / 32 % 4 {
+        let (offset, bytes) = match two_bits(self.details, 5) {
             0 => (0, &data[..]),
             1 => (0, &data[..middle]),
             2 => (middle, &data[middle..]),
@@ -323,7 +356,8 @@ impl Event {
             Body::Blank { incarnation, .. } => Some(*incarnation),
             _ => None,
         });
-        let newcomer = incarnation.filter(|_| self.details & 1 == 1);
+        let is_for_newcomer = has_bit(self.details, 0);
+        let newcomer = if is_for_newcomer { incarnation } else { None };
         Body::InstallSnapshot(Box::new(SnapshotChunk {
             snapshot,
             membership,
@@ -335,7 +369,17 @@ impl Event {
     }
 }
 
-/// Searches the last 16 sent messages, newest first, and returns the first value that `extract` finds.
+/// Whether this bit is set, counting from the lowest.
+pub(super) fn has_bit(byte: u8, bit: u8) -> bool {
+    (byte >> bit) & 1 == 1
+}
+
+/// The number from 0 to 3 in the bit `lowest` and the one above it.
+fn two_bits(byte: u8, lowest: u8) -> u8 {
+    (byte >> lowest) & 0b11
+}
+
+/// Searches the server's recent messages, newest first, and returns the first value that `extract` finds.
 fn last_sent<T>(server: &Server<impl Bugs>, extract: impl Fn(&Body) -> Option<T>) -> Option<T> {
-    server.sent.iter().rev().take(16).find_map(|message| extract(&message.body))
+    server.sent.iter().rev().take(RECENT_MESSAGES).find_map(|message| extract(&message.body))
 }

@@ -22,7 +22,9 @@ pub(super) struct Server<F: Bugs> {
     pub(super) now: Instant,
     /// The messages that were sent; the target `restart_equivalence` clears them.
     pub(super) sent: Vec<Message>,
+    /// The writes that are not durable yet, oldest first.
     queue: VecDeque<(WriteSeq, Record)>,
+    /// The last write that the server has issued.
     written: WriteSeq,
     /// Messages that wait until a write is durable.
     held: Vec<Send>,
@@ -72,7 +74,9 @@ impl<F: Bugs> Server<F> {
     /// after every restart.
     pub(super) fn restarted(&self, kept: usize) -> Self {
         let mut durable = self.durable.clone();
-        self.queue.iter().take(kept).for_each(|(_, record)| durable.persist(record.clone()));
+        for (_, record) in self.queue.iter().take(kept) {
+            durable.persist(record.clone());
+        }
         let config = Config { seed: self.config.seed.wrapping_add(1), ..self.config.clone() };
         Self::new(config, durable, self.now, self.bugs)
     }
@@ -96,18 +100,19 @@ impl<F: Bugs> Server<F> {
             self.written = write.seq;
             self.queue.push_back((write.seq, write.record));
         }
-        let durable = self.queue.front().map_or(self.written, |(next, _)| WriteSeq(next.0 - 1));
+        let last_durable = self.queue.front().map_or(self.written, |(next, _)| WriteSeq(next.0 - 1));
         let mut sends = std::mem::take(&mut self.effects.sends);
         for send in sends.drain(..) {
             assert!(send.after <= self.written, "a message waits only for a write that was issued");
-            if send.after <= durable { self.release(send.message) } else { self.held.push(send) }
+            if send.after <= last_durable { self.release(send.message) } else { self.held.push(send) }
         }
         self.effects.sends = sends;
         for reply in self.effects.replies.drain(..) {
             assert!(self.open.remove(&reply.token), "a request is answered once");
         }
         let work = self.effects.background_work.drain(..);
-        self.finished_work.extend(work.filter_map(|work| work.run(|| true)));
+        let keep_going = || true;
+        self.finished_work.extend(work.filter_map(|work| work.run(keep_going)));
         self.effects.clear();
         self.check_progress();
     }
@@ -122,8 +127,10 @@ impl<F: Bugs> Server<F> {
             let (seq, record) = self.queue.pop_front().expect("the queue has `count` writes");
             self.durable.persist(record);
             assert_eq!(self.durable.validate(), Ok(()), "a node can start from the durable state");
-            let free: Vec<_> = self.held.extract_if(.., |send| send.after <= seq).collect();
-            free.into_iter().for_each(|send| self.release(send.message));
+            let ready: Vec<_> = self.held.extract_if(.., |send| send.after <= seq).collect();
+            for send in ready {
+                self.release(send.message);
+            }
             last = Some(seq);
         }
         if let Some(seq) = last {
@@ -147,22 +154,20 @@ impl<F: Bugs> Server<F> {
         let hard_state = self.durable.hard_state;
         let term = message.term;
         let last = self.durable.log.last();
-        let voted =
-            |node| term < hard_state.term || (term == hard_state.term && hard_state.vote == Some(node));
+        let has_later_term = term < hard_state.term;
+        let has_same_term = term == hard_state.term;
+        let has_voted_for = |node| has_same_term && hard_state.vote == Some(node);
         let is_durable = match &message.body {
-            Body::VoteReply { granted: true } => voted(message.to),
-            Body::RequestVote { last: claimed, .. } => {
-                voted(message.from) && (term < hard_state.term || *claimed == last)
-            }
+            Body::VoteReply { granted: true } => has_voted_for(message.to),
+            Body::RequestVote { last: claimed, .. } => has_voted_for(message.from) && *claimed == last,
             Body::AppendReply { outcome: AppendOutcome::Accepted { matched }, .. } => {
                 // An empty acknowledgement doesn't rely on anything being durable.
-                let acknowledges = LogIndex::ZERO < *matched;
-                !acknowledges || term < hard_state.term || (term == hard_state.term && *matched <= last.index)
+                *matched == LogIndex::ZERO || (has_same_term && *matched <= last.index)
             }
             _ => true,
         };
         assert!(
-            is_durable,
+            is_durable || has_later_term,
             "{message:?} reports more than is durable: {hard_state:?} and a log up to {last}"
         );
         self.sent.push(message);

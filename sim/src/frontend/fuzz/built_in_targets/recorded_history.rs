@@ -34,7 +34,8 @@ pub fn recorded_history(bytes: &[u8]) {
         let is_linearizable =
             match check(&model, &history, Budget::default()).expect("the reader refuses other histories") {
                 Verdict::Linearizable(order) => {
-                    order.verify(&model, &history).map(|()| true).expect("the order is right")
+                    order.verify(&model, &history).expect("the order is right");
+                    true
                 }
                 Verdict::NotLinearizable(_) => false,
                 Verdict::Undecided(undecided) => panic!("{undecided:?}"),

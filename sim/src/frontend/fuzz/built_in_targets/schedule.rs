@@ -1,6 +1,7 @@
 //! Fuzz target that runs a cluster. The input determines faults, faults of single messages, client requests, and all
 //! random numbers.
 
+use super::arbitrary_event::has_bit;
 use super::state_coverage::abstract_state_hash;
 use crate::frontend::fuzz::fuzz_target::program_of;
 use crate::frontend::system::{Simulated, System};
@@ -32,7 +33,8 @@ const LONG_STEPS_MAX: u64 = 1_000;
 /// # Panics
 /// If a property is violated.
 pub fn schedule(bytes: &[u8], reached: &mut dyn FnMut(u64)) -> RunReport {
-    assert_holds(&System::<Raft>::new(), read(bytes), STEPS_MAX, reached)
+    let (scenario, randomness) = read(bytes);
+    assert_holds(&System::<Raft>::new(), scenario, randomness, STEPS_MAX, reached)
 }
 
 /// Like [`schedule`], but with a higher step limit.
@@ -40,7 +42,8 @@ pub fn schedule(bytes: &[u8], reached: &mut dyn FnMut(u64)) -> RunReport {
 /// # Panics
 /// If a property is violated.
 pub fn long_schedule(bytes: &[u8], reached: &mut dyn FnMut(u64)) -> RunReport {
-    assert_holds(&System::<Raft>::new(), read(bytes), LONG_STEPS_MAX, reached)
+    let (scenario, randomness) = read(bytes);
+    assert_holds(&System::<Raft>::new(), scenario, randomness, LONG_STEPS_MAX, reached)
 }
 
 impl<S: Simulated> System<S> {
@@ -52,14 +55,15 @@ impl<S: Simulated> System<S> {
     pub fn fuzz(&self, bytes: &[u8]) {
         let (scenario, randomness) = read(bytes);
         if let Some(scenario) = self.description().adapt(scenario, 0) {
-            assert_holds(self, (scenario, randomness), LONG_STEPS_MAX, &mut |_| {});
+            assert_holds(self, scenario, randomness, LONG_STEPS_MAX, &mut |_| {});
         }
     }
 }
 
 fn assert_holds<S: Simulated>(
     system: &System<S>,
-    (scenario, randomness): (Scenario, &[u8]),
+    scenario: Scenario,
+    randomness: &[u8],
     max_steps: u64,
     reached: &mut dyn FnMut(u64),
 ) -> RunReport {
@@ -75,7 +79,7 @@ fn assert_holds<S: Simulated>(
         options,
     });
     let mut steps = world.steps();
-    let mut before = None;
+    let mut last_state = None;
     let stop = loop {
         if let Err(stop) = world.step() {
             break stop;
@@ -85,9 +89,10 @@ fn assert_holds<S: Simulated>(
             continue;
         }
         steps = world.steps();
-        let now = abstract_state_hash(world.nodes());
-        if before.replace(now) != Some(now) {
-            reached(now);
+        let state = abstract_state_hash(world.nodes());
+        if last_state != Some(state) {
+            last_state = Some(state);
+            reached(state);
         }
     };
     let (report, _) = world.into_report(stop);
@@ -179,10 +184,11 @@ const COMMANDS: [&str; 8] =
     ["SET a 1", "SET a 2", "GET a", "APPEND a x", "CAS a 1 3", "SSET s m", "SDEL s m", "HSET h f 1"];
 
 /// The first id of scripted clients. Clients of the workload have smaller ids.
-const FIRST_SCRIPTED: u32 = 4;
+const FIRST_SCRIPTED_CLIENT: u32 = 4;
 
-/// Number of scripted clients.
-const SCRIPTED: u32 = 4;
+const SCRIPTED_CLIENTS: u32 = 4;
+
+const TIME_AFTER_LAST_ACTION: Span = Span::millis(100);
 
 impl Plan {
     fn read(input: &mut Unstructured<'_>) -> arbitrary::Result<Self> {
@@ -205,20 +211,22 @@ impl Plan {
         let mut timeline = vec![TimelineEvent { at, action: Action::Campaign(Target::Node(1)) }];
         for planned in actions {
             at = Span(at.0 + planned.pause().0);
-            let leases = cluster.lease_drift.is_some();
-            timeline.extend(planned.action(nodes, leases).map(|action| TimelineEvent { at, action }));
+            let has_leases = cluster.lease_drift.is_some();
+            if let Some(action) = planned.action(nodes, has_leases) {
+                timeline.push(TimelineEvent { at, action });
+            }
         }
         let latency = match header.latency % 3 {
             0 => Distribution::Constant(Span::millis(5)),
             1 => Distribution::Uniform { min: Span::millis(1), max: Span::millis(10) },
             _ => Distribution::Uniform { min: Span::millis(1), max: Span::millis(60) },
         };
-        let clients = u32::from(header.clients) % FIRST_SCRIPTED;
-        // A constant takes no random bytes, and does not become zero when they run out.
+        let clients = u32::from(header.clients) % FIRST_SCRIPTED_CLIENT;
+        // The think time is constant, because a constant takes no random bytes, and does not become zero when they run out.
         let think_time = Distribution::Constant(Span::millis(20));
         let reads = settings.reads(&cluster);
         Scenario {
-            duration: Span(at.0 + Span::millis(100).0),
+            duration: Span(at.0 + TIME_AFTER_LAST_ACTION.0),
             cluster,
             network: Network { latency, ..Network::default() },
             disk: settings.disks(),
@@ -237,8 +245,8 @@ impl Header {
         Cluster {
             // Three is the default: the smallest cluster that survives a fault.
             nodes: one_of(self.nodes, [3, 5, 4, 2, 1]),
-            pre_vote: self.flags & 1 == 0,
-            check_quorum: self.flags & 2 == 0,
+            pre_vote: !has_bit(self.flags, 0),
+            check_quorum: !has_bit(self.flags, 1),
             max_batch_entries: limit(self.batch),
             max_inflight_messages: limit(self.window),
             max_apply_entries: limit(self.apply),
@@ -248,15 +256,17 @@ impl Header {
 }
 
 impl Settings {
+    /// Each limit is either generous, which a byte of zero selects, or small enough for a short run to reach it.
     fn apply(&self, cluster: Cluster) -> Cluster {
         let has_learner = 2 < cluster.nodes && self.learner % 4 == 1;
-        let leases = cluster.check_quorum && self.lease % 2 == 1;
-        let sessions = self.sessions % 4;
+        let has_leases = cluster.check_quorum && self.lease % 2 == 1;
+        let has_few_sessions = has_bit(self.sessions, 0);
+        let has_short_sessions = has_bit(self.sessions, 1);
         Cluster {
             spares: u64::from(self.spares) % 3,
             learners: if has_learner { vec![cluster.nodes] } else { Vec::new() },
             // All clocks are exact, so that any allowed drift is safe.
-            lease_drift: leases.then(|| Ppm::new(10_000)),
+            lease_drift: has_leases.then(|| Ppm::new(10_000)),
             snapshot_interval: one_of(self.snapshots, [1_000, 1, 2, 5]),
             trailing_entries: one_of(self.trailing, [200, 0, 1, 3]),
             max_chunk_bytes: one_of(self.chunk, [65_536, 64, 200]),
@@ -265,24 +275,34 @@ impl Settings {
             max_uncommitted_bytes: one_of(self.uncommitted_bytes, [64 << 20, 1, 200]),
             max_pending_reads: one_of(self.pending_reads, [4_096, 1, 2]),
             // One session per client: with fewer, clients would evict each other's sessions without end.
-            max_sessions: if sessions & 1 == 0 { 4_096 } else { FIRST_SCRIPTED + SCRIPTED },
-            session_lifetime: if sessions & 2 == 0 { 1_000_000 } else { 30 },
+            max_sessions: if has_few_sessions { FIRST_SCRIPTED_CLIENT + SCRIPTED_CLIENTS } else { 4_096 },
+            session_lifetime: if has_short_sessions { 30 } else { 1_000_000 },
             ..cluster
         }
     }
 
     /// Log files of the usual size, very small ones, or a disk without files.
     fn disks(&self) -> Disks {
-        let (files, segment_size) = one_of(self.disk, [(true, 64 << 20), (true, 300), (false, 64 << 20)]);
-        Disks { files, segment_size, torn_sectors: self.disk < 128, ..Disks::default() }
+        let usual = Disks {
+            files: true,
+            segment_size: 64 << 20,
+            torn_sectors: !has_top_bit(self.disk),
+            ..Disks::default()
+        };
+        match self.disk % 3 {
+            0 => usual,
+            1 => Disks { segment_size: 300, ..usual },
+            _ => Disks { files: false, ..usual },
+        }
     }
 
+    /// The weight of each read mode in the workload.
     fn reads(&self, cluster: &Cluster) -> BTreeMap<ReadModeName, u32> {
         let mut reads: BTreeMap<_, _> = tree_of([(ReadModeName::Leader, 1)]);
-        if self.reads & 1 == 1 {
+        if has_bit(self.reads, 0) {
             reads.insert(ReadModeName::Follower, 2);
         }
-        if self.reads & 2 == 2 {
+        if has_bit(self.reads, 1) {
             reads.insert(ReadModeName::Stale, 1);
         }
         if cluster.lease_drift.is_some() {
@@ -295,6 +315,11 @@ impl Settings {
 /// Selects a value by `byte`. Zero selects the first one.
 fn one_of<T: Copy, const N: usize>(byte: u8, several: [T; N]) -> T {
     several[usize::from(byte) % N]
+}
+
+/// A flag in a byte whose lower bits already select something else.
+fn has_top_bit(byte: u8) -> bool {
+    has_bit(byte, 7)
 }
 
 impl MessageFault {
@@ -322,8 +347,9 @@ impl MessageFault {
             _ => MessageVerdict::Duplicate(span),
         };
         let from = u64::from(self.from) % nodes;
-        // A node does not send messages to itself.
-        let to = (from + 1 + u64::from(self.to) % nodes.max(2).saturating_sub(1)) % nodes;
+        // Choose the receiver among the other nodes, because a node does not send messages to itself.
+        let other_nodes = (nodes - 1).max(1);
+        let to = (from + 1 + u64::from(self.to) % other_nodes) % nodes;
         Some(Rule {
             from: Some(Target::Node(from + 1)),
             to: Some(Target::Node(to + 1)),
@@ -345,7 +371,7 @@ impl PlannedAction {
         Span::millis(pause * pause / 512)
     }
 
-    fn action(&self, nodes: u64, leases: bool) -> Option<Action> {
+    fn action(&self, nodes: u64, has_leases: bool) -> Option<Action> {
         let node = |number: u8| Target::Node(u64::from(number) % nodes + 1);
         let first = node(self.first);
         let second = node(self.second);
@@ -356,16 +382,20 @@ impl PlannedAction {
             remove: remove.into(),
             node,
         };
+        let add_voter = |added| change(&[added], &[], &[], None);
+        let add_learner = |added| change(&[], &[added], &[], None);
+        let replace = |removed, added| change(&[added], &[], &[removed], None);
+        let remove = |removed, asked_node| change(&[], &[], &[removed], asked_node);
         Some(match self.kind % 33 {
             0 => return None,
             1..=4 => Action::Invoke {
-                client: FIRST_SCRIPTED + u32::from(self.first) % SCRIPTED,
+                client: FIRST_SCRIPTED_CLIENT + u32::from(self.first) % SCRIPTED_CLIENTS,
                 command: one_of(self.second, COMMANDS).into(),
                 node: Some(node(self.first / 4)),
-                stay: self.first >= 128,
+                stay: has_top_bit(self.first),
                 read: match self.second / 8 % 4 {
                     1 => Some(ReadModeName::Follower),
-                    2 if leases => Some(ReadModeName::Lease),
+                    2 if has_leases => Some(ReadModeName::Lease),
                     3 => Some(ReadModeName::Stale),
                     _ => None,
                 },
@@ -387,15 +417,15 @@ impl PlannedAction {
                 node: first,
                 sync: Distribution::Constant(Span::millis(u64::from(self.second))),
             },
-            20 => change(&[first], &[], &[], None),
-            21 => change(&[], &[first], &[], None),
-            22 => change(&[], &[], &[first], None),
-            23 if first != second => change(&[first], &[], &[second], None),
-            23 | 24 => change(&[], &[], &[first], Some(second)),
+            20 => add_voter(first),
+            21 => add_learner(first),
+            22 => remove(first, None),
+            23 if first != second => replace(second, first),
+            23 | 24 => remove(first, Some(second)),
             25 => Action::TransferLeadership(first),
             26 => Action::StepDown {},
             27 => Action::TakeSnapshot(first),
-            28 if 128 <= self.first => {
+            28 if has_top_bit(self.first) => {
                 Action::KillAt { node: first, point: one_of(self.second, CRASH_POINTS) }
             }
             28 => Action::CrashAt { node: first, point: one_of(self.second, CRASH_POINTS) },

@@ -43,7 +43,8 @@ impl KnownInputs {
         self.counts().inputs += 1;
         let Some(id) = self.file.id_for(report) else { return false };
         let inputs = *self.counts().known.entry(id).and_modify(|inputs| *inputs += 1).or_insert(1);
-        if inputs == 10_u64.pow(inputs.ilog10()) {
+        let is_power_of_ten = inputs == 10_u64.pow(inputs.ilog10());
+        if is_power_of_ten {
             self.print();
         }
         true

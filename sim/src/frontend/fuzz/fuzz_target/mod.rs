@@ -121,8 +121,9 @@ impl MessageOrders {
         if let Some(Counted::Sweep { first_seed }) = counts {
             count_failures_of_sweep(&simulator, &options.injected, first_seed);
         }
+        let checks_determinism = repeats && !shares_state(&simulator);
         Self {
-            passed: (repeats && !shares_state(&simulator)).then_some(0),
+            passed: checks_determinism.then_some(0),
             known: KnownInputs::new(known),
             only_counts: counts.is_some(),
             ..Self::of(GuidedSearch::new(simulator, options, counters))
@@ -159,18 +160,21 @@ impl MessageOrders {
         })
     }
 
+    /// Returns whether the input may enter the corpus, or the message of a failure.
     fn try_run(
         &mut self,
         InputBytes(bytes): &InputBytes,
         reach: &mut dyn FnMut(usize),
     ) -> Result<bool, String> {
         let decoded = self.search.decode(bytes);
-        self.invalid_inputs = self.invalid_inputs.map(|count| if decoded.is_ok() { 0 } else { count + 1 });
-        assert!(
-            self.invalid_inputs < Some(INVALID_INPUTS_MAX),
-            "nothing is tested: {INVALID_INPUTS_MAX} inputs in a row were not scenarios, and the fuzzer never \
-             called the mutator. Does the corpus belong to another target? If not, build with --strip-dead-code=false"
-        );
+        if let Some(in_a_row) = &mut self.invalid_inputs {
+            *in_a_row = if decoded.is_ok() { 0 } else { *in_a_row + 1 };
+            assert!(
+                *in_a_row < INVALID_INPUTS_MAX,
+                "nothing is tested: {INVALID_INPUTS_MAX} inputs in a row were not scenarios, and the fuzzer never \
+                 called the mutator. Does the corpus belong to another target? If not, build with --strip-dead-code=false"
+            );
+        }
         let input = match decoded {
             Ok(input) => input,
             // libFuzzer always starts with an empty input, which needs no warning.
@@ -182,8 +186,11 @@ impl MessageOrders {
             }
         };
         let report = self.search.run(&input, reach);
-        self.undecided.count(report.cutoff).inspect(|text| eprintln!("warning: {text}"));
-        if self.known.count(&report) {
+        if let Some(warning) = self.undecided.count(report.cutoff) {
+            eprintln!("warning: {warning}");
+        }
+        let has_known_cause = self.known.count(&report);
+        if has_known_cause {
             return Ok(false);
         }
         match report.verdict {
@@ -195,17 +202,24 @@ impl MessageOrders {
             Verdict::Violation => {
                 let failure =
                     save(&self.search.simulator, FuzzInput::clone(&input), report, &out_of_environment());
-                Err(self.known.text().map(|known| known + "\n").unwrap_or_default() + &failure)
+                Err(match self.known.text() {
+                    Some(known) => format!("{known}\n{failure}"),
+                    None => failure,
+                })
             }
-            Verdict::Ok => self.repeat_if_due(&input, &report).map(|()| true),
+            Verdict::Ok => {
+                self.repeat_if_due(&input, &report)?;
+                Ok(true)
+            }
             _ => Ok(false),
         }
     }
 
     /// Repeats an input from time to time, to check determinism. Mutants and saved failures both rely on it.
     fn repeat_if_due(&mut self, input: &FuzzInput, first: &RunReport) -> Result<(), String> {
-        let is_due = self.passed.is_some_and(|passed| passed.is_multiple_of(INPUTS_PER_REPETITION));
-        self.passed = self.passed.map(|passed| passed + 1);
+        let Some(passed) = &mut self.passed else { return Ok(()) };
+        let is_due = passed.is_multiple_of(INPUTS_PER_REPETITION);
+        *passed += 1;
         if !is_due {
             return Ok(());
         }
@@ -224,7 +238,8 @@ impl MessageOrders {
     pub fn mutate(&mut self, buffer: &mut [u8], _length: usize, length_max: usize, seed: u32) -> usize {
         self.invalid_inputs = None;
         let next = self.search.next_input(length_max, seed.into()).unwrap_or_default();
-        if next.is_empty() && !std::mem::replace(&mut self.has_warned_of_length, true) {
+        if next.is_empty() && !self.has_warned_of_length {
+            self.has_warned_of_length = true;
             eprintln!(
                 "warning: no scenario fits into {length_max} bytes, so nothing is tested: leave out -max_len"
             );
