@@ -21,7 +21,10 @@ pub(super) fn set_breakpoint(arguments: &Arguments) -> Option<u64> {
 
 /// Returns `exit`, or an error if the run ended without reaching the breakpoint at `step`.
 pub(super) fn demand_stop(step: Option<u64>, exit: Exit) -> Result<Exit, Error> {
-    let Some(step) = step.filter(|_| !breakpoint::was_reached()) else { return Ok(exit) };
+    let Some(step) = step else { return Ok(exit) };
+    if breakpoint::was_reached() {
+        return Ok(exit);
+    }
     Err(Error::Input(format!(
         "the run has not stopped, because the system's code does not run in step {step} or later: choose an earlier step"
     )))

@@ -26,6 +26,7 @@ mod advice;
 use crate::frontend::cli::terminal::output::stderr_line;
 use crate::frontend::system::{Simulated, System};
 use advice::TypedCommand;
+use arguments::Arguments;
 use arguments::definition::{definition, parse, with_examples, with_short_help};
 use clap::ArgMatches;
 use commands::run_page::set_program_of_pages;
@@ -125,13 +126,11 @@ impl crate::frontend::run::Simulator {
     /// Like [`main`](Self::main), for a program that users start as `alias`. The help and suggested commands use that name.
     #[doc(hidden)]
     pub fn main_started_by(&self, alias: Option<&str>) -> ExitCode {
-        // A user's program is rarely installed, so suggested commands need its path.
-        let path =
-            || Shell::NATIVE.program(&std::env::args_os().next().unwrap_or_default().to_string_lossy());
-        let variable = |name| std::env::var(name).ok().filter(|value| !value.is_empty());
         let chosen_name = variable("SEAWORTHY_COMMAND").or(alias.map(str::to_owned));
-        let name =
-            chosen_name.clone().unwrap_or_else(|| self.system().program.map_or_else(path, str::to_owned));
+        let name = match chosen_name.as_deref().or(self.system().program) {
+            Some(name) => name.to_owned(),
+            None => path_of_program(),
+        };
         let words =
             Vec::from_iter(std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned()));
         let typed = TypedCommand { program: &name, system: self.system(), words };
@@ -143,25 +142,23 @@ impl crate::frontend::run::Simulator {
         if let Some(alias) = alias {
             command = command.bin_name(alias);
         }
-        // In a terminal without a width, the help would have one word per line.
+        // Assume 80 columns in a terminal without a width, where the help would have one word per line.
         if std::env::var_os("COLUMNS").is_some_and(|columns| columns == "0") {
             command = command.term_width(80);
         }
         let exit = match parse(command, std::env::args_os()) {
             Ok((mut arguments, matches)) => {
                 output::set_quiet(arguments.quiet);
-                arguments.system.complete(&arguments.command, self.system().program.is_none());
+                let has_own_system = self.system().program.is_none();
+                arguments.system.complete(&arguments.command, has_own_system);
                 if let Some(advice) = advice::for_unused_system(&typed, &matches) {
                     output::note(format_args!("without --system, this tests the built-in Raft. {advice}"));
                 }
-                let with_options = |name: String| {
-                    variable("SEAWORTHY_SYSTEM_COMMAND")
-                        .unwrap_or_else(|| name + &arguments.system.as_options())
-                        + &arguments.system.upgrade_option()
-                        + &arguments.without.as_options()
-                };
-                set_program(with_options(name.clone()));
-                set_program_of_pages(with_options(chosen_name.unwrap_or_else(path)));
+                set_program(with_system_options(name.clone(), &arguments));
+                set_program_of_pages(with_system_options(
+                    chosen_name.unwrap_or_else(path_of_program),
+                    &arguments,
+                ));
                 let result = catch_panic(|| commands::dispatch(self, arguments))
                     .unwrap_or_else(|panic| Err(Error::Internal(panic.to_string())));
                 report_result(result, &typed, &matches)
@@ -176,15 +173,35 @@ impl crate::frontend::run::Simulator {
     }
 }
 
+/// The path by which this program was started. A user's program is rarely installed, so suggested commands need it.
+fn path_of_program() -> String {
+    Shell::NATIVE.program(&std::env::args_os().next().unwrap_or_default().to_string_lossy())
+}
+
+/// An empty variable counts as unset.
+fn variable(name: &str) -> Option<String> {
+    std::env::var(name).ok().filter(|value| !value.is_empty())
+}
+
+/// How suggested commands begin: with the program, and the options that select the system and its checks.
+fn with_system_options(program: String, arguments: &Arguments) -> String {
+    let start =
+        variable("SEAWORTHY_SYSTEM_COMMAND").unwrap_or_else(|| program + &arguments.system.as_options());
+    start + &arguments.system.upgrade_option() + &arguments.without.as_options()
+}
+
 /// Prints a command's error, if any. If an argument belongs elsewhere, it also suggests the right command.
 fn report_result(result: Result<Exit, Error>, typed: &TypedCommand<'_>, matches: &ArgMatches) -> Exit {
     let is_about_scenario = matches!(result, Err(Error::Source(_) | Error::Artifact(_)));
-    // If the file is of a different kind, the errors from parsing it as a scenario would be misleading.
+    // If the file is of a different kind, say so instead of the misleading errors from parsing it as a scenario.
     let for_argument = || advice::for_argument(typed, matches).map(|advice| advice.to_string());
     if is_about_scenario && let Some(advice) = advice::for_other_file(matches).or_else(for_argument) {
         return report_error(&Error::Input(advice));
     }
-    let exit = result.as_ref().map_or_else(report_error, |exit| *exit);
+    let exit = match &result {
+        Ok(exit) => *exit,
+        Err(error) => report_error(error),
+    };
     let has_refused =
         exit == Exit::BadInput || (exit == Exit::Failed && matches.subcommand_name() == Some("process"));
     let tip = match &result {

@@ -86,7 +86,10 @@ fn can_create(path: &Path) -> io::Result<()> {
 
 /// Fails if `path` exists. Commands that never replace a file call this before they do their work.
 pub(super) fn check_new(path: &Path) -> Result<(), Error> {
-    path.symlink_metadata().map_or(Ok(()), |_| Err(cannot_create(path, &ErrorKind::AlreadyExists.into())))
+    if path.symlink_metadata().is_ok() {
+        return Err(cannot_create(path, &ErrorKind::AlreadyExists.into()));
+    }
+    Ok(())
 }
 
 pub(super) fn cannot_create(path: &Path, error: &io::Error) -> Error {

@@ -49,6 +49,7 @@ pub(super) const OPTIONS: Synonyms = &[
     (&["--typescript"], &["--language", "typescript"]),
     (&["--go"], &["--language", "go"]),
     (&["--java"], &["--language", "java"]),
+    // Seaworthy takes the values of these options as plain arguments.
     (&["--generator", "--scenario", "--file", "-f"], &[]),
 ];
 
@@ -94,25 +95,29 @@ pub(super) fn synonyms(table: Synonyms, word: &str) -> impl Iterator<Item = &'st
 /// The candidate corrections for an unknown subcommand.
 fn command_corrections<'a>(typed: &TypedCommand<'a>, word: &str) -> Option<Vec<TypedCommand<'a>>> {
     let at = typed.position(word)?;
-    let before = |distance| at.checked_sub(distance).map(|at| typed.words[at].as_str());
+    let word_before = |distance| at.checked_sub(distance).map(|earlier| typed.words[earlier].as_str());
     let is_list = list::titles().any(|title| title == word);
     let mut edits = Vec::from_iter(synonyms(COMMANDS, word).map(|ours| typed.replace(at, ours)));
-    match (before(2), before(1), typed.command()) {
-        (_, Some("help"), _) if is_list => edits.push(typed.replace(at - 1, &["list"])),
-        (_, Some("help"), _) if explain::knows(typed.system, word) => {
-            edits.push(typed.replace(at - 1, &["explain"]));
-        }
-        (_, Some("process"), _) if FileKind::of(word, typed.system).is_some() || word.contains(' ') => {
-            edits.push(typed.insert(at, &["check"]));
-        }
-        // The shell command after `--system` is missing its quotes.
-        (Some("--system"), _, Some((end, _)))
-            if at < end && FileKind::of(&typed.words[at - 1], typed.system) != Some(FileKind::SystemFile) =>
-        {
-            edits.push(typed.splice(at - 1..end, &[&typed.words[at - 1..end].join(" ")]));
-        }
-        _ if is_list => edits.push(typed.insert(at, &["list"])),
-        _ => edits.extend(FileKind::of(word, typed.system).map(|kind| typed.replace(at, &kind.words(word)))),
+    let follows_help = word_before(1) == Some("help");
+    let may_be_system = || FileKind::of(word, typed.system).is_some() || word.contains(' ');
+    if follows_help && is_list {
+        edits.push(typed.replace(at - 1, &["list"]));
+    } else if follows_help && explain::knows(typed.system, word) {
+        edits.push(typed.replace(at - 1, &["explain"]));
+    } else if word_before(1) == Some("process") && may_be_system() {
+        edits.push(typed.insert(at, &["check"]));
+    } else if word_before(2) == Some("--system")
+        && let Some((command_at, _)) = typed.command()
+        && at < command_at
+        && FileKind::of(&typed.words[at - 1], typed.system) != Some(FileKind::SystemFile)
+    {
+        // The shell command after `--system` is missing its quotes, so join its words into one.
+        let shell_command = typed.words[at - 1..command_at].join(" ");
+        edits.push(typed.splice(at - 1..command_at, &[&shell_command]));
+    } else if is_list {
+        edits.push(typed.insert(at, &["list"]));
+    } else if let Some(kind) = FileKind::of(word, typed.system) {
+        edits.push(typed.replace(at, &kind.words(word)));
     }
     Some(edits)
 }
@@ -122,20 +127,24 @@ fn option_corrections<'a>(typed: &TypedCommand<'a>, option: &str) -> Option<Vec<
     let typed = &typed.with_separate_value(option);
     let at = typed.position(option)?;
     if !option.starts_with('-') {
-        let is_about_system = typed.command()?.1 == "schema"
-            && FileKind::of(option, typed.system) == Some(FileKind::SystemFile);
+        // `schema redis.toml` asks for the schema of system files.
+        let (_, command) = typed.command()?;
+        let is_about_system =
+            command == "schema" && FileKind::of(option, typed.system) == Some(FileKind::SystemFile);
         return is_about_system.then(|| vec![typed.replace(at, &["--system"])]);
     }
     let Some((command_at, command)) = typed.command() else {
-        let edited = if option == "-v" { typed.other(&["--version"]) } else { typed.insert(at, &["sweep"]) };
+        let edited =
+            if option == "-v" { typed.replace_all(&["--version"]) } else { typed.insert(at, &["sweep"]) };
         return Some(vec![edited]);
     };
     if at < command_at {
-        return Some(vec![typed.replace(command_at, &[]).insert(at, &[command])]);
+        // Move the subcommand in front of its option.
+        return Some(vec![typed.remove(command_at).insert(at, &[command])]);
     }
     let mut edits = Vec::from_iter(synonyms(OPTIONS, option).map(|ours| typed.replace(at, ours)));
     match (command, option) {
-        (_, "--version" | "-V") => edits.push(typed.other(&["--version"])),
+        (_, "--version" | "-V") => edits.push(typed.replace_all(&["--version"])),
         ("run", "--seeds" | "--runs" | "--for" | "--budget") => {
             edits.push(typed.replace(command_at, &["sweep"]));
         }
@@ -155,12 +164,17 @@ fn value_corrections<'a>(typed: &TypedCommand<'a>, error: &clap::Error) -> Optio
     let root = definition();
     let (_, command) = typed.command()?;
     let value = error.get(ContextKind::InvalidValue)?.to_string();
-    let at = typed.position(&value)?.checked_sub(1).filter(|at| typed.words[*at].starts_with("--"))?;
-    let accepts_value =
-        |option: &&clap::Arg| option.get_possible_values().iter().any(|own| own.matches(&value, false));
+    let option_at = typed.position(&value)?.checked_sub(1)?;
+    if !typed.words[option_at].starts_with("--") {
+        return None;
+    }
+    let ignore_case = false;
+    let accepts_value = |option: &&clap::Arg| {
+        option.get_possible_values().iter().any(|possible| possible.matches(&value, ignore_case))
+    };
     let options =
         root.find_subcommand(command)?.get_arguments().filter(accepts_value).filter_map(clap::Arg::get_long);
-    Some(options.map(|long| typed.replace(at, &[&format!("--{long}")])).collect())
+    Some(options.map(|long| typed.replace(option_at, &[&format!("--{long}")])).collect())
 }
 
 /// The candidate corrections for a command line that names a system, but is missing its subcommand or an argument.
@@ -171,10 +185,11 @@ fn missing_command_corrections<'a>(typed: &TypedCommand<'a>) -> Option<Vec<Typed
         None if typed.system.program.is_some() && Path::new(DEFAULT_FILE).is_file() => DEFAULT_FILE,
         None => return None,
     };
-    let is_bare = |at: usize| typed.words[at + 1..].iter().all(|word| word == "--system" || word == system);
+    let names_only_system =
+        |at: usize| typed.words[at + 1..].iter().all(|word| word == "--system" || word == system);
     Some(match typed.command() {
         None => vec![typed.append(&["sweep"])],
-        Some((at, "check")) if is_bare(at) => vec![typed.insert(at, &["process"])],
+        Some((at, "check")) if names_only_system(at) => vec![typed.insert(at, &["process"])],
         Some((_, "process")) => vec![typed.append(&["check"])],
         Some((at, "run")) => {
             let is_server = FileKind::of(system, typed.system) == Some(FileKind::SystemFile);

@@ -33,7 +33,10 @@ impl FileKind {
         if Path::new(argument).join(RESULT).is_file() {
             return Some(Self::SavedFailure);
         }
-        let path = Some(Path::new(argument)).filter(|path| path.is_file())?;
+        let path = Path::new(argument);
+        if !path.is_file() {
+            return None;
+        }
         let mut bytes = Vec::new();
         File::open(path).ok()?.take(BYTES_MAX).read_to_end(&mut bytes).ok()?;
         let text = decode_text(&bytes).unwrap_or_default();
@@ -41,15 +44,15 @@ impl FileKind {
         let run_by = |interpreter| Some(Self::Program(format!("{interpreter} {}", shell_quoted(argument))));
         let looks_runnable =
             bytes.starts_with(b"#!") || bytes.starts_with(b"\x7fELF") || argument.ends_with(".sh");
-        let is_executable = looks_runnable && is_executable(path);
+        let is_program = looks_runnable && is_executable(path);
         match path.extension().unwrap_or_default().to_ascii_lowercase().to_str()? {
             "toml" => SYSTEM_KEYS.into_iter().any(has_line).then_some(Self::SystemFile),
             "yaml" | "yml" => has_line("services:").then_some(Self::ComposeFile),
             "json" => system.load(path).is_ok().then_some(Self::Scenario),
             "csv" | "tsv" | "edn" | "jsonl" | "ndjson" => Some(Self::History),
             "pack" => Some(Self::Pack),
-            _ if is_executable && argument.contains('/') => Some(Self::Program(shell_quoted(argument))),
-            _ if is_executable => Some(Self::Program(shell_quoted(&format!("./{argument}")))),
+            _ if is_program && argument.contains('/') => Some(Self::Program(shell_quoted(argument))),
+            _ if is_program => Some(Self::Program(shell_quoted(&format!("./{argument}")))),
             "py" => run_by("python3"),
             "js" | "mjs" | "cjs" | "ts" => run_by("node"),
             "jar" => run_by("java -jar"),

@@ -24,7 +24,10 @@ pub(super) fn meant_by(argument: &str, system: &SystemDescription) -> Option<Mea
     if let Some(kind) = FileKind::of(&with_extension, system) {
         return Some((with_extension, kind));
     }
-    let files = systems_in(path.parent().filter(|_| argument != "-")?, system);
+    if argument == "-" {
+        return None;
+    }
+    let files = systems_in(path.parent()?, system);
     let near = nearest(stem(argument), files.iter().map(|(file, _)| stem(file)))?;
     files.iter().find(|(file, _)| stem(file) == near).cloned()
 }

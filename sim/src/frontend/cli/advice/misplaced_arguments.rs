@@ -53,19 +53,25 @@ pub(crate) fn for_any<'a>(typed: &TypedCommand<'a>, matches: &ArgMatches) -> Opt
         .or_else(|| for_argument(typed, matches))
 }
 
-/// The subcommand's name, and the values of its positional argument.
-fn arguments(matches: &ArgMatches) -> Option<(&str, Vec<&str>)> {
+/// A subcommand's name, and the values of its positional argument.
+struct Positionals<'a> {
+    command: &'a str,
+    values: Vec<&'a str>,
+}
+
+fn positionals(matches: &ArgMatches) -> Option<Positionals<'_>> {
+    // The arguments of `go` belong to the Go tool.
     let (command, own_matches) = matches.subcommand().filter(|(command, _)| *command != "go")?;
     let root = definition();
     let positional = root.find_subcommand(command)?.get_positionals().next()?;
     let values = own_matches.get_raw(positional.get_id().as_str()).into_iter().flatten();
-    Some((command, values.filter_map(|value| value.to_str()).collect()))
+    Some(Positionals { command, values: values.filter_map(|value| value.to_str()).collect() })
 }
 
 /// The advice for a positional argument.
 pub(crate) fn for_argument<'a>(typed: &TypedCommand<'a>, matches: &ArgMatches) -> Option<Advice<'a>> {
-    let (command, arguments) = arguments(matches)?;
-    arguments.into_iter().find_map(|argument| {
+    let Positionals { command, values } = positionals(matches)?;
+    values.into_iter().find_map(|argument| {
         let names_nothing = || {
             let found = Source::find_all(argument, typed.system);
             matches!(found, Err(SourceError::Folder { .. } | SourceError::Unknown { .. }))
@@ -76,7 +82,7 @@ pub(crate) fn for_argument<'a>(typed: &TypedCommand<'a>, matches: &ArgMatches) -
             |file: &str| file == argument || (!["new", "explain"].contains(&command) && names_nothing());
         match meant_by(argument, typed.system).filter(|(file, _)| is_meant(file)) {
             Some((file, kind)) => {
-                advice(&file, kind.name(), for_file(typed, command, argument, (&file, &kind))?)
+                advice(&file, kind.name(), for_file(typed, command, argument, &file, &kind)?)
             }
             None if Path::new(argument).exists() => None,
             None => for_word(typed, command, typed.last_position(argument)?),
@@ -86,7 +92,7 @@ pub(crate) fn for_argument<'a>(typed: &TypedCommand<'a>, matches: &ArgMatches) -
 
 /// A hint for a positional argument that is a well-known file of another tool, such as `Cargo.toml`.
 pub(crate) fn for_other_file(matches: &ArgMatches) -> Option<String> {
-    arguments(matches)?.1.into_iter().find_map(|argument| {
+    positionals(matches)?.values.into_iter().find_map(|argument| {
         let is_named = |name: &&str| Path::new(argument).ends_with(name);
         let (_, text) = OTHER_FILES.iter().find(|(names, _)| names.iter().any(is_named))?;
         Some(format!("{} {text}", path_argument(argument)))
@@ -96,33 +102,37 @@ pub(crate) fn for_other_file(matches: &ArgMatches) -> Option<String> {
 /// The advice for the value of `--system`, or the argument of `process check`.
 fn for_system<'a>(typed: &TypedCommand<'a>, matches: &ArgMatches) -> Option<Advice<'a>> {
     let typed = &typed.with_separate_value("--system");
-    let checked = || {
-        let (_, own_matches) = matches.subcommand().filter(|(command, _)| *command == "process")?;
-        own_matches.subcommand()?.1.try_get_one::<String>("words").ok()?
-    };
-    let value = systems(matches).next().or_else(checked)?;
-    let is_value = |pair: &[String]| ["--system", "check"].contains(&&*pair[0]) && pair[1] == *value;
-    let at = typed.words.windows(2).position(is_value)? + 1;
-    let Some((file, kind)) = meant_by(value, typed.system) else {
-        // The shell command is missing its quotes, so its script was taken for a scenario.
-        let script = typed.words.get(at + 1).filter(|_| typed.words[at - 1] == "--system")?;
-        let kind = FileKind::of(script, typed.system).filter(|kind| matches!(kind, FileKind::Program(_)))?;
-        return advice(
-            script,
-            kind.name(),
-            typed.splice(at..at + 2, &[&format!("{value} {}", path_argument(script))]),
-        );
-    };
+    let value = systems(matches).next().or_else(|| argument_of_process_check(matches))?;
+    let introduces_value = |pair: &[String]| ["--system", "check"].contains(&&*pair[0]) && pair[1] == *value;
+    let at = typed.words.windows(2).position(introduces_value)? + 1;
+    let Some((file, kind)) = meant_by(value, typed.system) else { return for_missing_quotes(typed, at) };
     let suggestion = match &kind {
-        // The command may have failed for another reason.
+        // Don't guess at a scenario that the user didn't name, because the command may have failed for another reason.
         FileKind::Scenario if file != *value => return None,
         FileKind::SystemFile if file != *value => typed.replace(at, &[&file]),
         FileKind::SystemFile | FileKind::Pack => return None,
         FileKind::Program(command) if *command == path_argument(value) => return None,
         FileKind::Program(command) => typed.replace(at, &[command]),
-        _ => typed.other(&kind.words(&file)),
+        _ => typed.replace_all(&kind.words(&file)),
     };
     advice(&file, kind.name(), suggestion)
+}
+
+fn argument_of_process_check(matches: &ArgMatches) -> Option<&String> {
+    let (_, check_matches) = matches.subcommand_matches("process")?.subcommand()?;
+    check_matches.try_get_one::<String>("words").ok()?
+}
+
+/// The advice for a shell command without its quotes, as in `--system python3 raft.py`, whose script was taken for a
+/// scenario. The shell command begins at position `at`.
+fn for_missing_quotes<'a>(typed: &TypedCommand<'a>, at: usize) -> Option<Advice<'a>> {
+    if typed.words[at - 1] != "--system" {
+        return None;
+    }
+    let script = typed.words.get(at + 1)?;
+    let kind @ FileKind::Program(_) = FileKind::of(script, typed.system)? else { return None };
+    let shell_command = format!("{} {}", typed.words[at], path_argument(script));
+    advice(script, kind.name(), typed.splice(at..at + 2, &[&shell_command]))
 }
 
 /// The advice for a value of `--compose` that is a folder, or that does not exist.
@@ -130,10 +140,14 @@ fn for_compose<'a>(typed: &TypedCommand<'a>, matches: &ArgMatches) -> Option<Adv
     matches.subcommand_matches("new")?;
     let typed = &typed.with_separate_value("--compose");
     let at = typed.position("--compose")? + 1;
-    let value = Some(Path::new(typed.words.get(at)?)).filter(|path| path.is_dir() || !path.exists())?;
+    let value = Path::new(typed.words.get(at)?);
+    let names_file = value.exists() && !value.is_dir();
+    if names_file || value == "-" {
+        return None;
+    }
     let files = systems_in(if value.is_dir() { value } else { value.parent()? }, typed.system);
     let (file, kind) = files.iter().find(|(_, kind)| *kind == FileKind::ComposeFile)?;
-    advice(file, kind.name(), typed.replace(at, &[file])).filter(|_| value != "-")
+    advice(file, kind.name(), typed.replace(at, &[file]))
 }
 
 /// If a sweep is about to test the built-in system, suggests the command for a system in the current folder instead.
@@ -141,12 +155,13 @@ pub(crate) fn for_unused_system<'a>(typed: &TypedCommand<'a>, matches: &ArgMatch
     let has_system = typed.system.program.is_none()
         || systems(matches).next().is_some()
         || Path::new(DEFAULT_FILE).is_file();
-    if has_system || matches.subcommand_name() != Some("sweep") || !arguments(matches)?.1.is_empty() {
+    if has_system || matches.subcommand_name() != Some("sweep") || !positionals(matches)?.values.is_empty() {
         return None;
     }
     let (file, kind) = systems_in(Path::new(""), typed.system).into_iter().next()?;
     let words = kind.words(&file);
-    let suggestion = if kind == FileKind::SystemFile { typed.insert(0, &words) } else { typed.other(&words) };
+    let suggestion =
+        if kind == FileKind::SystemFile { typed.insert(0, &words) } else { typed.replace_all(&words) };
     advice(&file, kind.name(), suggestion)
 }
 
@@ -154,8 +169,9 @@ pub(crate) fn for_unused_system<'a>(typed: &TypedCommand<'a>, matches: &ArgMatch
 pub(crate) fn for_other_program(typed: &TypedCommand<'_>, failure: &Path) -> Option<String> {
     let program = program_of(failure)?;
     let typed = typed.without_system();
-    let (at, _) = typed.command()?;
-    Some(format!("try: {}", TypedCommand { program: &program, ..typed.splice(0..at, &[]) }))
+    let (command_at, _) = typed.command()?;
+    let without_leading_options = typed.splice(0..command_at, &[]);
+    Some(format!("try: {}", TypedCommand { program: &program, ..without_leading_options }))
 }
 
 /// The right command for the file that `argument` stands for. Returns `None` if `command` already accepts the file.
@@ -163,24 +179,25 @@ fn for_file<'a>(
     typed: &TypedCommand<'a>,
     command: &str,
     argument: &str,
-    (file, kind): (&str, &FileKind),
+    file: &str,
+    kind: &FileKind,
 ) -> Option<TypedCommand<'a>> {
     match (kind, command) {
         (FileKind::ComposeFile, _)
         | (FileKind::Scenario, "check" | "merge")
-        | (FileKind::SavedFailure, "explain") => Some(typed.other(&kind.words(file))),
+        | (FileKind::SavedFailure, "explain") => Some(typed.replace_all(&kind.words(file))),
         (FileKind::Scenario, _) if file != argument => {
             Some(typed.replace(typed.last_position(argument)?, &[file]))
         }
         (_, "new") | (FileKind::Scenario | FileKind::SavedFailure, _) => None,
         (FileKind::History, "check" | "merge") | (FileKind::Pack, "replay") => None,
-        (FileKind::SystemFile, "check") => Some(typed.other(&["process", "check", file])),
-        (FileKind::Program(program), "check") => Some(typed.other(&["process", "check", program])),
+        (FileKind::SystemFile, "check") => Some(typed.replace_all(&["process", "check", file])),
+        (FileKind::Program(program), "check") => Some(typed.replace_all(&["process", "check", program])),
         (FileKind::SystemFile | FileKind::Program(_), _) => {
             let typed = typed.without_system();
-            Some(typed.replace(typed.last_position(argument)?, &[]).insert(0, &kind.words(file)))
+            Some(typed.remove(typed.last_position(argument)?).insert(0, &kind.words(file)))
         }
-        (FileKind::History | FileKind::Pack, _) => Some(typed.other(&kind.words(file))),
+        (FileKind::History | FileKind::Pack, _) => Some(typed.replace_all(&kind.words(file))),
     }
 }
 
@@ -188,21 +205,21 @@ fn for_file<'a>(
 fn for_word<'a>(typed: &TypedCommand<'a>, command: &str, at: usize) -> Option<Advice<'a>> {
     let word = typed.words[at].as_str();
     let (kind, suggestion) = match (command, word) {
-        (_, "help") => ("not an argument", typed.other(&[command, "--help"])),
+        (_, "help") => ("not an argument", typed.replace_all(&[command, "--help"])),
         ("replay" | "shrink" | "keep" | "harm" | "pack", "last" | "latest")
-        | ("sweep" | "list" | "bugs", "all") => ("the default", typed.replace(at, &[])),
+        | ("sweep" | "list" | "bugs", "all") => ("the default", typed.remove(at)),
         ("new", _)
             if word.ends_with(".toml")
                 && typed.position("--system").or(typed.position("--program")).is_some() =>
         {
             let project = Path::new(word).file_stem()?.to_str()?;
-            ("a name for a system file", typed.other(&["new", "--program", project]))
+            ("a name for a system file", typed.replace_all(&["new", "--program", project]))
         }
         ("explain", _) if list::titles().any(|title| title == word) => {
-            ("a list", typed.other(&["list", word]))
+            ("a list", typed.replace_all(&["list", word]))
         }
         ("explain", _) if definition().find_subcommand(word).is_some() => {
-            ("a command", typed.other(&[word, "--help"]))
+            ("a command", typed.replace_all(&[word, "--help"]))
         }
         _ => return None,
     };

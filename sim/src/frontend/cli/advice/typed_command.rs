@@ -41,9 +41,9 @@ impl TypedCommand<'_> {
     /// Removes `--system` and its value from the command.
     pub(super) fn without_system(&self) -> Self {
         let typed = self.with_separate_value("--system");
-        match typed.position("--system").filter(|at| at + 1 < typed.words.len()) {
-            Some(at) => typed.splice(at..at + 2, &[]),
-            None => typed,
+        match typed.position("--system") {
+            Some(at) if at + 1 < typed.words.len() => typed.splice(at..at + 2, &[]),
+            _ => typed,
         }
     }
 
@@ -83,6 +83,10 @@ impl TypedCommand<'_> {
         self.splice(at..at + 1, words)
     }
 
+    pub(super) fn remove(&self, at: usize) -> Self {
+        self.replace(at, &[])
+    }
+
     pub(super) fn insert(&self, at: usize, words: &[&str]) -> Self {
         self.splice(at..at, words)
     }
@@ -92,7 +96,7 @@ impl TypedCommand<'_> {
     }
 
     /// A command for the same program, with entirely different arguments.
-    pub(super) fn other(&self, words: &[&str]) -> Self {
+    pub(super) fn replace_all(&self, words: &[&str]) -> Self {
         self.splice(0..self.words.len(), words)
     }
 }

@@ -22,8 +22,9 @@ const KEYS: [(&[&str], &str); 2] = [
 
 /// Adds the corrected command to the error, or else a tip that helps the user find it.
 pub(crate) fn add_tips(error: &mut clap::Error, typed: &TypedCommand<'_>) {
-    if let Some((given, suggested)) =
-        error.get(ContextKind::InvalidArg).zip(error.get(ContextKind::SuggestedArg))
+    // Drop clap's suggestion of a similar option if it means the opposite.
+    if let Some(given) = error.get(ContextKind::InvalidArg)
+        && let Some(suggested) = error.get(ContextKind::SuggestedArg)
         && are_opposites(&given.to_string(), &suggested.to_string())
     {
         error.remove(ContextKind::SuggestedArg);
@@ -44,7 +45,7 @@ pub(crate) fn add_tips(error: &mut clap::Error, typed: &TypedCommand<'_>) {
         }
         error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![tip.into()]));
     } else if error.kind() == ErrorKind::UnknownArgument && error.get(ContextKind::SuggestedArg).is_none() {
-        // Clap would suggest passing the option as a file name.
+        // Drop clap's suggestion of passing the option as a file name.
         error.remove(ContextKind::Suggested);
     }
 }
@@ -57,11 +58,12 @@ fn only_in_full_command(error: &clap::Error) -> Option<String> {
         ErrorKind::InvalidSubcommand => error.get(ContextKind::InvalidSubcommand)?.to_string(),
         _ => return None,
     };
-    (!cfg!(feature = "cli") && LEFT_OUT.contains(&&*unknown)).then(|| {
-        format!(
-            "`{unknown}` needs the full command: use `seaworthy`, or `cargo run --` in the root of a clone"
-        )
-    })
+    if cfg!(feature = "cli") || !LEFT_OUT.contains(&&*unknown) {
+        return None;
+    }
+    Some(format!(
+        "`{unknown}` needs the full command: use `seaworthy`, or `cargo run --` in the root of a clone"
+    ))
 }
 
 /// Tells the user what Seaworthy calls the unknown command.

@@ -189,7 +189,8 @@ impl CheckArguments {
         self.allow.iter().try_for_each(|option| rules.allow(option))?;
         for name in &self.properties {
             let rule = Rule::ALL.iter().find(|rule| rule.name() == name);
-            rules.off.extend([*rule.ok_or_else(|| format!("--without {name}: no workload has this rule"))?]);
+            let rule = rule.ok_or_else(|| format!("--without {name}: no workload has this rule"))?;
+            rules.off.extend([*rule]);
         }
         Ok(Some(rules))
     }
@@ -216,8 +217,11 @@ impl CheckArguments {
         });
         options.reading.orders_same_time = self.same_time == Some(SameTime::Lines);
         let names_time = self.column.iter().any(|(role, _)| *role == Role::Time);
-        options.reading.uses_times =
-            self.order.map(|order| order == Order::Time).or(names_time.then_some(true));
+        options.reading.uses_times = match self.order {
+            Some(order) => Some(order == Order::Time),
+            None if names_time => Some(true),
+            None => None,
+        };
         options.reading.is_nil_unknown = self.nil_read.map(|read| read == NilRead::Unknown);
         options.reading.are_digits_text = self.digits == Some(Digits::Text);
         options.reading.keeps_spaces = self.spaces == Some(Spaces::Keep);
@@ -262,8 +266,10 @@ fn named<T: Copy + Send + Sync>(
 
 /// Reads a value of `--column`.
 fn column(text: &str) -> Result<(Role, String), String> {
-    let find =
-        |(role, name): (&str, &str)| Some((Role::named().find(|named| named.1 == role)?.0, name.to_owned()));
+    let find = |(given_role, field): (&str, &str)| {
+        let (role, _) = Role::named().find(|(_, name)| *name == given_role)?;
+        Some((role, field.to_owned()))
+    };
     text.split_once('=').and_then(find).ok_or_else(|| {
         let roles: Vec<&str> = Role::named().map(|(_, name)| name).collect();
         format!("write ROLE=NAME, such as key=account; the roles are {}", roles.join(", "))
@@ -292,8 +298,9 @@ fn operation(text: &str) -> Result<(Function, String), String> {
 
 /// Reads a value of `--value`.
 fn value(text: &str) -> Result<(ValueMeaning, String), &'static str> {
-    let find = |(name, word): (&str, &str)| {
-        Some((ValueMeaning::named().find(|named| named.1 == name)?.0, word.to_owned()))
+    let find = |(given_meaning, word): (&str, &str)| {
+        let (meaning, _) = ValueMeaning::named().find(|(_, name)| *name == given_meaning)?;
+        Some((meaning, word.to_owned()))
     };
     text.split_once('=')
         .and_then(find)

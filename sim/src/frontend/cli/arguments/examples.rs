@@ -20,7 +20,8 @@ pub(crate) fn examples(command: &str, program: &str, system: &SystemDescription)
 /// Replaces the examples' single quotes with the platform's quotes, because Windows' cmd treats them as ordinary text.
 fn with_native_quotes(words: &str) -> String {
     let parts = words.split('\'').enumerate();
-    parts.map(|(index, part)| if index % 2 == 1 { shell_quoted(part) } else { part.to_owned() }).collect()
+    let is_quoted = |index: usize| index % 2 == 1;
+    parts.map(|(index, part)| if is_quoted(index) { shell_quoted(part) } else { part.to_owned() }).collect()
 }
 
 /// The arguments, and a note that may be empty.

@@ -171,8 +171,13 @@ impl SweepArguments {
 
     /// The name of an option that was given, and that would have no effect without code coverage.
     pub(crate) fn option_that_needs_code(&self) -> Option<&'static str> {
-        let coverage = self.coverage.filter(|kind| *kind == CoverageKind::Code).map(CoverageKind::option);
-        self.lcov.as_ref().map(|_| "--lcov").or(coverage)
+        if self.lcov.is_some() {
+            Some("--lcov")
+        } else if self.coverage == Some(CoverageKind::Code) {
+            Some(CoverageKind::Code.option())
+        } else {
+            None
+        }
     }
 
     /// Whether `--for` or `--runs` limits the sweep.

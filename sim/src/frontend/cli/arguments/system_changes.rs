@@ -59,14 +59,20 @@ impl WithoutArguments {
 
     /// Formats these options for the commands that reports suggest.
     pub(crate) fn as_options(&self) -> String {
-        let without = self.properties.iter().map(|name| format!(" --without {}", shell_quoted(name)));
-        without.chain(self.harms_only.then(|| " --harms-only".to_owned())).collect()
+        let mut options: String =
+            self.properties.iter().map(|name| format!(" --without {}", shell_quoted(name))).collect();
+        if self.harms_only {
+            options += " --harms-only";
+        }
+        options
     }
 }
 
 fn find_property(system: &SystemDescription, name: &str) -> Result<Property, Error> {
     // An SDK's assertion message can be any text, including one that looks like a property or a rule.
-    if let Some(message) = name.strip_prefix("assertion=").filter(|_| system.declaration.may_assert()) {
+    if let Some(message) = name.strip_prefix("assertion=")
+        && system.declaration.may_assert()
+    {
         return Ok(Property::custom(&name_of_message(message)));
     }
     let custom = system.custom_properties().find(|property| property.name() == name);
@@ -79,8 +85,8 @@ fn find_property(system: &SystemDescription, name: &str) -> Result<Property, Err
     // disables nothing.
     let near = nearest(name, system.checked_properties().map(Property::name));
     let looks_custom = name.contains(' ') || (near.is_none() && !name.contains('.'));
-    if looks_custom && (system.declaration.may_assert() || name.contains('#')) {
-        let is_kind_of_fact = name.contains('#');
+    let is_kind_of_fact = name.contains('#');
+    if looks_custom && (system.declaration.may_assert() || is_kind_of_fact) {
         return Ok(Property::custom(&if is_kind_of_fact { name.into() } else { name_of_message(name) }));
     }
     let help = match near {

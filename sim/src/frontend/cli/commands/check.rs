@@ -56,13 +56,13 @@ fn check_each(
     // No verdict is final until we know whether another file belongs to the same run, so all files are checked before
     // any is reported. With `--separate`, each is reported as soon as it is checked.
     let group_size = if arguments.separate { 1 } else { usize::MAX };
-    for files in files.chunks(group_size) {
-        let mut results = Vec::from_iter(files.iter().map(|file| checked(options, file)));
-        let histories = results.iter_mut().flatten().flatten();
+    for group in files.chunks(group_size) {
+        let mut results = Vec::from_iter(group.iter().map(|file| check_if_history(options, file)));
+        let histories = results.iter_mut().filter_map(|result| result.as_mut().ok()?.as_mut());
         notice_shared_runs(&mut Vec::from_iter(
             histories.map(|history| (&*history.file, &mut history.result)),
         ));
-        for (file, result) in files.iter().zip(results) {
+        for (file, result) in group.iter().zip(results) {
             match result.transpose() {
                 Some(result) => report(arguments, &file.name(), result, &mut tally, output)?,
                 None => skip(arguments, file, &mut tally, output)?,
@@ -90,15 +90,12 @@ fn check_together(
     let mut tally = Tally::default();
     let mut parts = Vec::new();
     let mut paths = BTreeSet::new();
-    // A file that is named twice would repeat its operations.
-    for file in files.iter().filter(|file| paths.insert(file.canonical_path())) {
-        let is_other = |reader| {
-            Events::with_options(reader, &options.reading)
-                .is_err_and(|error| is_not_history(options, file, &error))
-        };
-        if file.is_beside_history
-            || (file.is_in_folder && file.can_be_read_again() && file.open().is_ok_and(is_other))
-        {
+    for file in files {
+        // Use a file only once, even if it is named twice, or its operations would be repeated.
+        if !paths.insert(file.canonical_path()) {
+            continue;
+        }
+        if file.is_beside_history || is_unrelated_file_in_folder(options, file) {
             skip(arguments, file, &mut tally, output)?;
             continue;
         }
@@ -118,6 +115,15 @@ fn check_together(
     });
     report(arguments, &name, result, &mut tally, output)?;
     Ok(tally)
+}
+
+/// Whether a file was found in a folder, and its beginning shows that it is not a history.
+fn is_unrelated_file_in_folder(options: &FileOptions, file: &InputFile) -> bool {
+    if !file.is_in_folder || !file.can_be_read_again() {
+        return false;
+    }
+    let Ok(reader) = file.open() else { return false };
+    Events::with_options(reader, &options.reading).is_err_and(|error| is_not_history(options, file, &error))
 }
 
 /// Counts and prints the result for the history with this name.
@@ -148,11 +154,16 @@ fn report(
 /// Whether a file may be a history. That holds if the user named it directly, or if it was found in a folder and
 /// contains events that no other file repeats.
 fn may_be_history(options: &FileOptions, file: &InputFile) -> bool {
-    let is_known = |reader| {
-        Events::with_options(reader, &options.reading)
-            .is_ok_and(|events| options.rules.is_some() || events.find(|_| Some(())).is_some())
-    };
-    !file.is_beside_history && (!file.is_in_folder || file.open().is_ok_and(is_known))
+    if file.is_beside_history {
+        return false;
+    }
+    if !file.is_in_folder {
+        return true;
+    }
+    let Ok(reader) = file.open() else { return false };
+    let Ok(events) = Events::with_options(reader, &options.reading) else { return false };
+    // Without rules of the user's own, the file must contain at least one event.
+    options.rules.is_some() || events.find(|_| Some(())).is_some()
 }
 
 /// Whether `error` means that a file is not a history at all. A folder may contain pictures and archives, which we skip,
@@ -174,7 +185,7 @@ fn is_not_history(options: &FileOptions, file: &InputFile, error: &ReadError) ->
 }
 
 /// Checks a file. Returns `None` for a file that was found in a folder and is not a history.
-fn checked(options: &FileOptions, file: &InputFile) -> Result<Option<CheckedHistory>, FileError> {
+fn check_if_history(options: &FileOptions, file: &InputFile) -> Result<Option<CheckedHistory>, FileError> {
     if file.is_beside_history {
         return Ok(None);
     }

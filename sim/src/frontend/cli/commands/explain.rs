@@ -23,6 +23,17 @@ const NAMES_OF_EXCUSES: [&str; 3] = ["excuses", "not_judged", "never_judged"];
 /// The name under which all guides are listed.
 const GUIDE_LIST: &str = "guides";
 
+struct Explanation {
+    name: String,
+    text: String,
+}
+
+impl Explanation {
+    fn new(name: impl Into<String>, text: impl Into<String>) -> Self {
+        Self { name: name.into(), text: text.into() }
+    }
+}
+
 /// Prints the explanation or the guide called `name`. Without a name, it prints the titles of all error codes.
 pub(crate) fn explain(
     system: &SystemDescription,
@@ -30,9 +41,11 @@ pub(crate) fn explain(
     output: &mut Output,
 ) -> Result<Exit, Error> {
     match name {
-        None => sections()
-            .filter_map(|section| section.lines().next())
-            .try_for_each(|title| output.line(title))?,
+        None => {
+            for title in error_code_sections().filter_map(|section| section.lines().next()) {
+                output.line(title)?;
+            }
+        }
         Some(name) => output.line(find(system, name)?.trim_end())?,
     }
     output.flush()?;
@@ -41,8 +54,8 @@ pub(crate) fn explain(
 
 /// Every name that can be explained, with its text. This includes names that only apply to other systems, because the
 /// user may be reading one of their reports.
-fn explanations(system: &SystemDescription) -> Vec<(String, String)> {
-    let codes = sections().filter_map(|section| section.split_once(": "));
+fn explanations(system: &SystemDescription) -> Vec<Explanation> {
+    let codes = error_code_sections().filter_map(|section| section.split_once(": "));
     let entries = list::properties(system).into_iter().chain(list::bugs(system));
     let unchecked = TABLE.iter().map(|row| row.property).filter(|property| !system.checks(*property));
     let entries = entries
@@ -50,14 +63,18 @@ fn explanations(system: &SystemDescription) -> Vec<(String, String)> {
         .chain(PropertyRule::all().filter(|rule| !rule.is_whole_property()).map(list::rule));
     let described = entries.filter(|entry| !entry.description.is_empty());
     codes
-        .map(|(code, text)| (code.into(), text.into()))
-        .chain(described.map(|entry| (entry.name, entry.description)))
-        .chain(Excuse::ALL.iter().map(|excuse| (serialized_name(excuse), excuse_text(*excuse))))
-        .chain(NAMES_OF_EXCUSES.map(|name| (name.to_owned(), all_excuses())))
-        .chain(fault_table::rows().map(|row| (row.kind.name().to_owned(), fault_text(&row))))
-        .chain(STALLS.map(|(name, effect)| (name.to_owned(), effect.to_owned())))
-        .chain(list::generators(system).into_iter().map(|entry| (entry.name, entry.description)))
-        .chain([(SUITE.to_owned(), suite_text())])
+        .map(|(code, text)| Explanation::new(code, text))
+        .chain(described.map(|entry| Explanation::new(entry.name, entry.description)))
+        .chain(
+            Excuse::ALL.iter().map(|excuse| Explanation::new(serialized_name(excuse), excuse_text(*excuse))),
+        )
+        .chain(NAMES_OF_EXCUSES.map(|name| Explanation::new(name, all_excuses())))
+        .chain(fault_table::rows().map(|row| Explanation::new(row.kind.name(), fault_text(&row))))
+        .chain(STALLS.map(|(name, effect)| Explanation::new(name, effect)))
+        .chain(
+            list::generators(system).into_iter().map(|entry| Explanation::new(entry.name, entry.description)),
+        )
+        .chain([Explanation::new(SUITE, suite_text())])
         .collect()
 }
 
@@ -65,7 +82,7 @@ fn explanations(system: &SystemDescription) -> Vec<(String, String)> {
 pub(crate) fn names(system: &SystemDescription) -> Vec<String> {
     let all = explanations(system);
     let guides = GUIDES.iter().map(|guide| guide_argument(&all, guide));
-    all.iter().map(|(name, _)| name.clone()).chain(guides).chain([GUIDE_LIST.to_owned()]).collect()
+    all.iter().map(|known| known.name.clone()).chain(guides).chain([GUIDE_LIST.to_owned()]).collect()
 }
 
 /// Whether `explain` takes this name.
@@ -105,12 +122,12 @@ fn suite_text() -> String {
 }
 
 /// The argument that prints this guide. It ends in `.md` if the plain name already explains something else.
-fn guide_argument(all: &[(String, String)], guide: &Guide) -> String {
+fn guide_argument(all: &[Explanation], guide: &Guide) -> String {
     let suffix = if explanation(all, guide.name()).is_some() { ".md" } else { "" };
     format!("{}{suffix}", guide.name())
 }
 
-fn all_guides(all: &[(String, String)]) -> String {
+fn all_guides(all: &[Explanation]) -> String {
     let mut text = format!(
         "To read a guide, run `{} explain NAME`.\nTo follow a link in a guide, pass its target as the name.\n",
         program()
@@ -124,7 +141,7 @@ fn all_guides(all: &[(String, String)]) -> String {
     text
 }
 
-fn sections() -> impl Iterator<Item = &'static str> {
+fn error_code_sections() -> impl Iterator<Item = &'static str> {
     ERROR_CODES.split("\n# ").skip(1)
 }
 
@@ -134,11 +151,11 @@ fn error_code(given: &str) -> Option<String> {
 }
 
 /// Looks a name up in [`explanations`]. It also accepts the wording that reports use for an excuse or for `crash`.
-fn explanation<'a>(all: &'a [(String, String)], given: &str) -> Option<&'a (String, String)> {
+fn explanation<'a>(all: &'a [Explanation], given: &str) -> Option<&'a Explanation> {
     let excuse = Excuse::ALL.iter().find(|excuse| excuse.words().replace('`', "") == given.replace('`', ""));
     let other_name = excuse.map_or_else(|| given.replace([' ', '-'], "_"), serialized_name);
     let other_name = if other_name == "power_loss" { FaultKind::Crash.name() } else { &other_name };
-    let named = |wanted: &str| all.iter().find(|(name, _)| name.eq_ignore_ascii_case(wanted));
+    let named = |wanted: &str| all.iter().find(|known| known.name.eq_ignore_ascii_case(wanted));
     named(error_code(given).as_deref().unwrap_or(given)).or_else(|| named(other_name))
 }
 
@@ -147,8 +164,8 @@ fn find(system: &SystemDescription, given: &str) -> Result<String, Error> {
     let all = explanations(system);
     let program = program();
     match (explanation(&all, given), Guide::find(given)) {
-        (Some((name, text)), None) => Ok(format!("{name}: {text}")),
-        (Some((name, text)), Some(guide)) => Ok(format!(
+        (Some(Explanation { name, text }), None) => Ok(format!("{name}: {text}")),
+        (Some(Explanation { name, text }), Some(guide)) => Ok(format!(
             "{name}: {text}\n\nFor the guide with the same name, run `{program} explain {}`.",
             guide_argument(&all, guide)
         )),

@@ -51,20 +51,21 @@ pub(crate) fn harm(
             && !is_interrupted()
     });
     spinner.finish();
-    let stopped = harm.is_none() && runs < arguments.runs.get();
+    let was_cut_short = harm.is_none() && runs < arguments.runs.get();
     let object = HarmObject {
         rule: search.rule.name,
         broken: &search.broken,
         rules: Vec::new(),
         runs,
-        stopped,
+        stopped: was_cut_short,
         harm: None,
         other_failure: None,
     };
-    let exit = if let Some((scenario, _)) = harm {
+    let exit = if let Some((scenario, _violation)) = harm {
         let harms_only = simulator.clone().harms_only();
         let HarmArguments { budget, candidates, jobs, .. } = *arguments;
         let limits = ShrinkLimits { budget, candidates, jobs };
+        // Only accept a smaller scenario if the broken rule may still be the cause of its harm.
         let premise = |scenario: &_, seed| search.may_be_cause_in(scenario, seed);
         let shrunk =
             match shrink_within(&harms_only, &NamedRun { scenario, seed }, &premise, &limits, interrupted) {
@@ -105,9 +106,10 @@ fn harm_without_broken_rule(
         return None;
     }
     let run = NamedRun { scenario: harm.scenario.clone(), seed: harm.seed };
-    let control = shrink_within(harms_only, &run, &|_, _| true, limits, interrupted).ok()?;
+    let no_premise = |_: &_, _| true;
+    let control = shrink_within(harms_only, &run, &no_premise, limits, interrupted).ok()?;
     let rules = sparing_runs(|| search.rules_in(&control.scenario, control.seed));
-    (!rules.contains(&search.rule.name)).then_some(control)
+    if rules.contains(&search.rule.name) { None } else { Some(control) }
 }
 
 fn avoided_rule(name: &str, followed: &PropertyRule) -> Result<&'static str, Error> {
@@ -131,7 +133,7 @@ fn refusal(why: NoBrokenRule, seed: u64) -> Error {
         NoBrokenRule::IsHarm(found) => {
             format!(
                 "this failure is already a harm: it violates {}; use `shrink` to minimize it",
-                name(&found)
+                violation_name(&found)
             )
         }
         NoBrokenRule::EndsRun(rule) => {
@@ -141,7 +143,7 @@ fn refusal(why: NoBrokenRule, seed: u64) -> Error {
 }
 
 /// The name of the violated rule, or else of the property. A custom property's name is quoted.
-fn name(found: &FoundViolation) -> String {
+fn violation_name(found: &FoundViolation) -> String {
     found.evidence.rule.map_or_else(|| found.property.to_string(), |rule| rule.name.to_owned())
 }
 
@@ -193,7 +195,7 @@ fn write_harm(
         };
         return Ok(json_output::harm(output, &object)?);
     }
-    let harm = run.report.violation.clone().as_ref().map_or_else(|| "a harm".to_owned(), name);
+    let harm = run.report.violation.as_ref().map_or_else(|| "a harm".to_owned(), violation_name);
     let rule = object.rule;
     let runs = counted(object.runs, "run");
     if is_unrelated {
@@ -218,7 +220,7 @@ fn write_harm(
     let Some(file) = file.as_deref().map(path_argument) else {
         return Ok(output.text(shrunk.scenario.to_short_json().as_bytes())?);
     };
-    // With all checks enabled, the run would end at the broken rule, before it reaches the harm.
+    // Suggest `--harms-only`, because with all checks enabled the run would end at the broken rule, before it reaches the harm.
     let program = format!("{} --harms-only", program());
     let debug = run.explained.debug_line(&format!("{program} replay {file} --seed {}", shrunk.seed));
     for line in next_commands(&program, &file, shrunk.seed).into_iter().chain(debug) {

@@ -18,7 +18,7 @@ use seaworthy_search::files;
 use seaworthy_search::scenarios::{name_for, schema_for};
 use seaworthy_search::shrink::{ShrinkError, ShrunkScenario};
 use seaworthy_search::simulator::Simulator;
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -86,9 +86,13 @@ fn regression(
     if report.as_ref().is_some_and(|report| report.verdict == Verdict::Expectation) {
         return Ok(Some(unshrunk()));
     }
-    let known =
+    let saved =
         report.and_then(|report| saved_shrink_result::find(simulator, &arguments.failure, failure, &report));
-    match known.map_or_else(|| shrink_failure(simulator, failure, &limits, interrupted), Ok) {
+    let shrunk = match saved {
+        Some(shrunk) => Ok(shrunk),
+        None => shrink_failure(simulator, failure, &limits, interrupted),
+    };
+    match shrunk {
         Ok(shrunk) => {
             if !shrunk.scenario.injected.is_empty() {
                 stderr_line!(
@@ -112,19 +116,20 @@ fn with_seeds(
     simulator: &Simulator,
     shrunk: &ShrunkScenario,
     interrupted: &AtomicBool,
-    is_late: &dyn Fn() -> bool,
+    is_time_up: &dyn Fn() -> bool,
 ) -> Scenario {
-    let state = RefCell::new((Spinner::new(), 0, false));
-    let test = shrunk.regression(simulator, &|| {
-        let (spinner, tried, is_stopped) = &mut *state.borrow_mut();
-        spinner.update(&format!("looking for more failing seeds: {tried} tried"));
-        *tried += 1;
-        *is_stopped = is_late();
-        *is_stopped || interrupted.load(Ordering::Relaxed)
-    });
-    let (spinner, _, is_stopped) = state.into_inner();
-    spinner.finish();
-    if is_stopped {
+    let spinner = RefCell::new(Spinner::new());
+    let tried = Cell::new(0);
+    let ran_out_of_time = Cell::new(false);
+    let should_stop = || {
+        spinner.borrow_mut().update(&format!("looking for more failing seeds: {} tried", tried.get()));
+        tried.set(tried.get() + 1);
+        ran_out_of_time.set(is_time_up());
+        ran_out_of_time.get() || interrupted.load(Ordering::Relaxed)
+    };
+    let test = shrunk.regression(simulator, &should_stop);
+    spinner.into_inner().finish();
+    if ran_out_of_time.get() {
         stderr_line!(
             "{UNSURE}note:{UNSURE:#} --budget ran out during the search for failing seeds; the test lists {}",
             test.seeds.len()
@@ -135,7 +140,10 @@ fn with_seeds(
 
 /// Writes the scenario to a new file, and returns the file's path. The scenario is renamed after the file.
 fn create(path: Option<&Path>, scenario: Scenario) -> Result<PathBuf, Error> {
-    let folder = path.map_or(Some(Path::new(FOLDER)), Path::parent).unwrap_or(Path::new(""));
+    let folder = match path {
+        Some(path) => path.parent().unwrap_or(Path::new("")),
+        None => Path::new(FOLDER),
+    };
     fs::create_dir_all(folder)
         .map_err(|error| Error::Input(format!("cannot create {}: {error}", folder.display())))?;
     let first = path.map_or_else(|| folder.join(&scenario.name).with_extension("json"), Path::to_owned);
@@ -145,6 +153,7 @@ fn create(path: Option<&Path>, scenario: Scenario) -> Result<PathBuf, Error> {
         let text = Scenario { schema, name, ..scenario.clone() }.to_short_json();
         match files::create(&target, text.as_bytes()) {
             Ok(()) => return Ok(target),
+            // Try the next number, unless the user chose the name.
             Err(error) if error.kind() == ErrorKind::AlreadyExists && path.is_none() => {}
             Err(error) => return Err(cannot_create(&target, &error)),
         }

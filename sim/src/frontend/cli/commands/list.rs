@@ -76,8 +76,9 @@ pub(crate) fn list(
     for (title, entries) in titles.iter().zip(lists) {
         let (mut entries, inapplicable): (Vec<_>, Vec<_>) =
             entries.into_iter().partition(|entry| entry.applies);
-        let has_missing_checks = title == "properties" && is_for_reader;
-        let idle = if has_missing_checks { system.declaration.idle_checks() } else { Vec::new() };
+        let shows_missing_checks = title == "properties" && is_for_reader;
+        // Idle checks are shown with the missing ones below, instead of in the list itself.
+        let idle = if shows_missing_checks { system.declaration.idle_checks() } else { Vec::new() };
         entries.retain(|entry| !idle.iter().any(|group| group.properties.contains(&entry.name)));
         if entries.is_empty() {
             note(format_args!("{} declares no {title}", system.name()));
@@ -89,7 +90,7 @@ pub(crate) fn list(
             output.line(format_args!("{title} that this system does not get:"))?;
             print(&inapplicable, arguments.format, "  ", output)?;
         }
-        if has_missing_checks {
+        if shows_missing_checks {
             let missing = [system.declaration.missing_checks(), idle].concat();
             Layout::WHOLE.print(output, &gaps::missing_checks(&missing))?;
         }
@@ -116,19 +117,28 @@ fn entries(system: &SystemDescription, title: &str) -> Result<Vec<Entry>, Source
         "scenarios" => built_in_names(system).map(|name| Source::find(name, system).map(scenario)).collect(),
         "bugs" => Ok(bugs(system)),
         "properties" => Ok(properties(system)),
-        _ => match Source::find_all(title, system).inspect(|_| print_skipped(title)) {
-            Ok(sources) => Ok(sources.into_iter().map(scenario).collect()),
-            Err(error) => match (FURTHER_LISTS.iter().find(|(name, _)| *name == title), error) {
-                (Some((_, list)), SourceError::Unknown { .. } | SourceError::Folder { .. }) => {
-                    Ok(list(system))
-                }
-                (_, SourceError::Unknown { argument, near }) => {
-                    let near_list = nearest(title, titles()).filter(|_| !title.contains('/'));
-                    Err(SourceError::Unknown { argument, near: near_list.map(str::to_owned).or(near) })
-                }
-                (_, error) => Err(error),
-            },
-        },
+        _ => scenarios_or_further_list(system, title),
+    }
+}
+
+/// The scenarios that `title` names, or else the entries of one of the [`FURTHER_LISTS`].
+fn scenarios_or_further_list(system: &SystemDescription, title: &str) -> Result<Vec<Entry>, SourceError> {
+    let further_list = FURTHER_LISTS.iter().find(|(name, _)| *name == title);
+    match Source::find_all(title, system) {
+        Ok(sources) => {
+            print_skipped(title);
+            Ok(sources.into_iter().map(scenario).collect())
+        }
+        Err(SourceError::Unknown { .. } | SourceError::Folder { .. })
+            if let Some((_, list)) = further_list =>
+        {
+            Ok(list(system))
+        }
+        Err(SourceError::Unknown { argument, near }) => {
+            let near_list = if title.contains('/') { None } else { nearest(title, titles()) };
+            Err(SourceError::Unknown { argument, near: near_list.map(str::to_owned).or(near) })
+        }
+        Err(error) => Err(error),
     }
 }
 
@@ -151,7 +161,9 @@ pub(super) fn properties(system: &SystemDescription) -> Vec<Entry> {
 }
 
 pub(super) fn property(system: &SystemDescription, property: Property) -> Entry {
-    let description = match property.custom_name().and(system.when(property)) {
+    let is_custom = property.custom_name().is_some();
+    let when = if is_custom { system.when(property) } else { None };
+    let description = match when {
         None => statement_for(property, system.shows_raft_state()),
         Some(When::Always) => "Holds after every step.".into(),
         Some(When::Eventually) => "Holds at some step after the last fault.".into(),
@@ -164,17 +176,23 @@ pub(super) fn property(system: &SystemDescription, property: Property) -> Entry 
 /// The rules of the properties that are checked, unless they are switched off.
 fn rules(system: &SystemDescription) -> Vec<Entry> {
     let rules = system.checked_properties().flat_map(PropertyRule::all_of);
-    let is_server = system.declaration.server.is_some();
-    let needs_server = |rule: &&PropertyRule| {
-        [OF_PROCESSES, OF_FINAL_NODE_CHECK, OF_LIVELOCKS].iter().any(|rules| rules.contains(rule))
-            || (OF_SUSPECTS.contains(rule) && *rule != TWO_LEADERS_OF_TERM)
-    };
-    let applies = |rule: &&PropertyRule| {
-        (is_server || !needs_server(rule))
-            && (system.declaration.has_machine() || !OF_APPLICATIONS.contains(rule))
-            && (system.shows_raft_state() || *rule != ELECTED_ONCE)
-    };
-    rules.filter(applies).filter(|rule| !system.declaration.unchecked.names(rule)).map(rule).collect()
+    let is_checked =
+        |rule: &&PropertyRule| applies_to(system, rule) && !system.declaration.unchecked.names(rule);
+    rules.filter(is_checked).map(rule).collect()
+}
+
+/// Whether the system has what it takes to check this rule.
+fn applies_to(system: &SystemDescription, rule: &PropertyRule) -> bool {
+    let needs_server =
+        [OF_PROCESSES, OF_FINAL_NODE_CHECK, OF_LIVELOCKS].iter().any(|rules| rules.contains(&rule))
+            || (OF_SUSPECTS.contains(&rule) && rule != TWO_LEADERS_OF_TERM);
+    if needs_server && system.declaration.server.is_none() {
+        return false;
+    }
+    if OF_APPLICATIONS.contains(&rule) && !system.declaration.has_machine() {
+        return false;
+    }
+    rule != ELECTED_ONCE || system.shows_raft_state()
 }
 
 pub(super) fn rule(rule: &PropertyRule) -> Entry {

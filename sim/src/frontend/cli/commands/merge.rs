@@ -53,16 +53,9 @@ pub(crate) fn merge(
     summary.mark_known_suspects();
     summary.fail_on_suspects = arguments.fail_on_suspects;
     warn_of_known(&known, &summary);
-    // A failure that was saved on another machine is replayed by its seed.
-    for failure in &mut summary.failures {
-        failure.artifact.take_if(|folder| !folder.exists());
-    }
-    for suspect in &mut summary.reached.suspects.ranked {
-        suspect.artifact.take_if(|folder| !Path::new(folder).exists());
-    }
-    summary.known_causes.values_mut().for_each(|cause| cause.forget_missing_folders());
-    let has_commands = summary.tally.ok < summary.tally.runs || !summary.suspects().is_empty();
-    if plan.system != simulator.system().name_with_unchecked() && has_commands {
+    forget_missing_folders(&mut summary);
+    let suggests_replays = summary.tally.ok < summary.tally.runs || !summary.suspects().is_empty();
+    if plan.system != simulator.system().name_with_unchecked() && suggests_replays {
         let tested = printable(&plan.system, LINE_MAX);
         stderr_line!(
             "{UNSURE}warning:{UNSURE:#} these are runs of {tested}: replay them with its program, or its --system"
@@ -76,6 +69,19 @@ pub(crate) fn merge(
         );
     }
     report(simulator, arguments, plan, &summary, output)
+}
+
+/// Forgets the folders that were saved on another machine, so that the report suggests replaying those runs by their seeds.
+fn forget_missing_folders(summary: &mut Summary) {
+    for failure in &mut summary.failures {
+        failure.artifact.take_if(|folder| !folder.exists());
+    }
+    for suspect in &mut summary.reached.suspects.ranked {
+        suspect.artifact.take_if(|folder| !Path::new(folder).exists());
+    }
+    for cause in summary.known_causes.values_mut() {
+        cause.forget_missing_folders();
+    }
 }
 
 /// Writes the files that the user has asked for, and prints the result even if that fails.
@@ -130,8 +136,11 @@ fn write_pages(
     interrupted: &AtomicBool,
 ) -> Result<(), Error> {
     let has_system = plan.system == simulator.system().name_with_unchecked();
-    let checks_of_shards = summary.checks.as_ref().filter(|_| !has_system);
-    let program = checks_of_shards.map_or(program_of_pages(), |checks| checks.program.as_str());
+    // The pages' commands must name a program that has the tested system.
+    let program = match &summary.checks {
+        Some(of_shards) if !has_system => of_shards.program.as_str(),
+        _ => program_of_pages(),
+    };
     let causes = summary.causes();
     let page = SweepPage { system: &plan.system, version: &plan.version, program, summary, causes: &causes };
     let timeline = |cause: usize, sweep: String| {
@@ -151,20 +160,21 @@ fn page_of_repeated_run(simulator: &Simulator, failure: &Failure, sweep: String)
     let seed = failure.seed;
     let fingerprint = failure.fingerprint?;
     let saved = failure.artifact.as_ref().and_then(|folder| artifact::read(folder, system).ok());
-    let folder = failure.artifact.as_deref().filter(|_| saved.is_some());
+    let folder = if saved.is_some() { failure.artifact.as_deref() } else { None };
     // A scenario from standard input was only available on the shard's machine.
-    let argument = (!failure.is_of_standard_input()).then_some(&*failure.argument);
+    let argument = if failure.is_of_standard_input() { None } else { Some(&*failure.argument) };
     let scenario = match saved {
         Some(saved) => saved.scenario,
         None => Source::find(argument?, system).ok()?.scenario(seed).into_owned(),
     };
     let run = || simulator.execute(RunRequest::new(&scenario, seed).recorded_within(WHOLE_HISTORY));
     let (report, mut recording) = catch_panic(run).ok()?;
-    (report.fingerprint == fingerprint.0 && report.fails()).then(|| {
-        compare_with_controls(simulator, &scenario, &report, &mut recording);
-        RunPage { saved: folder, argument, ..RunPage::new(&scenario, &report, &recording) }
-            .text(program_of_pages(), Some(sweep))
-    })
+    if report.fingerprint != fingerprint.0 || !report.fails() {
+        return None;
+    }
+    compare_with_controls(simulator, &scenario, &report, &mut recording);
+    let page = RunPage { saved: folder, argument, ..RunPage::new(&scenario, &report, &recording) };
+    Some(page.text(program_of_pages(), Some(sweep)))
 }
 
 /// Drops the result of an interrupted shard if that shard was run again to its end, as Kubernetes does after an eviction. A
@@ -177,7 +187,8 @@ fn drop_repeated_shards(results: &mut Vec<(String, ShardResult)>) {
             && part.summary.tally.failed() <= whole.summary.tally.failed()
     };
     for position in (0..results.len()).rev() {
-        if results.iter().any(|(_, whole)| replaces(whole, &results[position].1)) {
+        let (_, part) = &results[position];
+        if results.iter().any(|(_, whole)| replaces(whole, part)) {
             results.remove(position);
         }
     }
@@ -186,15 +197,18 @@ fn drop_repeated_shards(results: &mut Vec<(String, ShardResult)>) {
 /// Whether a file is expected to hold a shard's result. A sweep's folder also contains saved failures, progress files
 /// and logs. This prints a note for each log that it skips.
 fn should_be_result(file: &InputFile) -> bool {
+    if !file.is_in_folder {
+        return true;
+    }
     let name = file.name();
     let path = Path::new(name.trim_end_matches(".gz").trim_end_matches(".zst"));
     let is_json = path.extension().is_some_and(|extension| extension == "json" || extension == "jsonl");
     let is_in_saved_failure = [SCENARIO, RESULT].iter().all(|name| path.with_file_name(name).exists());
     let is_progress = path.parent().is_some_and(|folder| folder.ends_with(PROGRESS_FOLDER));
-    if file.is_in_folder && !is_json && !is_in_saved_failure && !is_progress {
+    if !is_json && !is_in_saved_failure && !is_progress {
         note(format_args!("skipped {name}: its name does not end in .json or .jsonl"));
     }
-    !file.is_in_folder || (is_json && !is_in_saved_failure)
+    is_json && !is_in_saved_failure
 }
 
 /// Reads the results in a file. It may contain several shards' results, as well as the runs from `--format jsonl`.

@@ -46,6 +46,7 @@ pub(super) fn dispatch(simulator: &Simulator, mut arguments: Arguments) -> Resul
     #[cfg(unix)]
     super::terminal::interrupt::keep_exit_statuses();
     check_output_file(&arguments.command)?;
+    // Report an invalid limit now, instead of in the middle of a run.
     #[cfg(feature = "servers")]
     seaworthy_server_run::machine::limits::ServerLimits::of_environment().map_err(Error::Input)?;
     let pack = process::unpack(&mut arguments)?;
@@ -57,6 +58,7 @@ pub(super) fn dispatch(simulator: &Simulator, mut arguments: Arguments) -> Resul
     let (simulator, further) =
         external.unwrap_or_else(|| (simulator.clone(), sweep::FurtherProcesses::default()));
     let simulator = &arguments.without.apply(simulator)?;
+    // With a breakpoint, stay in the process that the debugger watches.
     #[cfg(unix)]
     if break_at.is_none() {
         super::supervisor::continue_in_worker(simulator, &arguments)?;
@@ -77,7 +79,7 @@ pub(super) fn dispatch(simulator: &Simulator, mut arguments: Arguments) -> Resul
         Command::Keep(arguments) => keep::keep(simulator, &arguments, &mut output),
         #[cfg(feature = "process")]
         Command::Pack(pack) => {
-            pack::pack(simulator, (&arguments.system, &arguments.without), &pack, &mut output)
+            pack::pack(simulator, &arguments.system, &arguments.without, &pack, &mut output)
         }
         #[cfg(feature = "cli")]
         Command::Check(arguments) => check::check(&arguments, &mut output),
@@ -102,6 +104,7 @@ pub(super) fn dispatch(simulator: &Simulator, mut arguments: Arguments) -> Resul
             completions::completions(simulator.system(), arguments.shell, &mut output)
         }
     };
+    // If a run has revealed a mistake in the user's tests, report that instead of the command's own result.
     match simulator.system().declaration.mistake_in_tests.get() {
         Some(text) => Err(Error::Input(text.clone())),
         None => result,

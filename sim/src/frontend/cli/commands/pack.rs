@@ -24,7 +24,8 @@ use std::path::PathBuf;
 /// that produces the same run.
 pub(super) fn pack(
     simulator: &Simulator,
-    (system, without): (&SystemArguments, &WithoutArguments),
+    system: &SystemArguments,
+    without: &WithoutArguments,
     arguments: &PackArguments,
     output: &mut Output,
 ) -> Result<Exit, Error> {
@@ -114,10 +115,11 @@ fn refuse_private_inputs(collection: &Collection, included: &[PathBuf]) -> Resul
 fn warn_of_other_run(saved: &Artifact, report: &RunReport, recording: &Recording) -> Result<(), Error> {
     let before = saved.result.run.fingerprint;
     let now = Fingerprint(report.fingerprint);
-    let other = (before != now)
-        .then(|| format!("the saved run was {before}, but here its seed produces the run {now}"));
-    let changes = super::programs::changed_inputs(saved, report.fingerprint, Some(recording))?;
-    for sentence in changes.into_iter().chain(other) {
+    let mut warnings = super::programs::changed_inputs(saved, report.fingerprint, Some(recording))?;
+    if before != now {
+        warnings.push(format!("the saved run was {before}, but here its seed produces the run {now}"));
+    }
+    for sentence in warnings {
         stderr_line!("{UNSURE}warning:{UNSURE:#} {sentence}");
     }
     Ok(())

@@ -18,7 +18,7 @@ use seaworthy_server_search::process::{DeterminismFailure, Exchange, ProcessSyst
 use std::time::{Duration, Instant};
 
 /// A sweep's first process works alone for this multiple of its startup time, before more processes are started.
-const DELAY_IN_STARTS: u32 = 10;
+const DELAY_IN_STARTUP_TIMES: u32 = 10;
 const DELAY_MAX: Duration = Duration::from_secs(4);
 
 pub(crate) fn process(
@@ -43,13 +43,13 @@ pub(crate) fn process(
                 .ok_or_else(|| no_program("--system 'node raft.js' process transcript swarm"))?;
             let source = find_source(&system.simulator(), scenario)?;
             let seed = seed.unwrap_or_else(|| source.first_seed());
-            // A program may set itself up when it reads this line.
+            // Bare inputs are meant to be fed to the program, which may set itself up when it reads the greeting.
             if !outputs {
                 output.line(HELLO)?;
             }
             for exchange in system.transcript(&source.scenario(seed), seed) {
                 output.line(format_args!("{}{}", if *outputs { "> " } else { "" }, exchange.input))?;
-                if let Some(line) = exchange.output.filter(|_| *outputs) {
+                if *outputs && let Some(line) = exchange.output {
                     output.line(format_args!("< {line}"))?;
                 }
             }
@@ -59,6 +59,26 @@ pub(crate) fn process(
     output.flush()?;
     Ok(exit)
 }
+
+/// The parts of the last line of `process check`.
+struct Wording {
+    guide: &'static str,
+    success: &'static str,
+    /// The options of the short sweep that is suggested next.
+    sweep_options: &'static str,
+}
+
+const FOR_SYSTEM_FILE: Wording = Wording {
+    guide: "`seaworthy explain programs` prints the guide",
+    success: "The system works without faults",
+    sweep_options: "--runs 100 --max-failures 1",
+};
+
+const FOR_PROGRAM: Wording = Wording {
+    guide: "`seaworthy explain process-protocol.md` shows an example of each line",
+    success: "The program speaks the protocol",
+    sweep_options: "--seeds 1 --swarm-seeds 1",
+};
 
 fn check(arguments: &SystemArguments, command: &str, output: &mut Output) -> Result<Exit, Error> {
     let mut results = Vec::new();
@@ -75,19 +95,8 @@ fn check(arguments: &SystemArguments, command: &str, output: &mut Output) -> Res
         Err(error) => return Err(error),
     }
     written?;
-    let (guide, success, extent) = if SystemFile::is_named_by(command) {
-        (
-            "`seaworthy explain programs` prints the guide",
-            "The system works without faults",
-            "--runs 100 --max-failures 1",
-        )
-    } else {
-        (
-            "`seaworthy explain process-protocol.md` shows an example of each line",
-            "The program speaks the protocol",
-            "--seeds 1 --swarm-seeds 1",
-        )
-    };
+    let Wording { guide, success, sweep_options } =
+        if SystemFile::is_named_by(command) { FOR_SYSTEM_FILE } else { FOR_PROGRAM };
     let failed = results.iter().filter(|result| matches!(result, CheckResult::Failed(_))).count();
     if 0 < failed {
         output.line(format_args!("\n{} failed; {guide}", counted(failed as u64, "check")))?;
@@ -103,7 +112,7 @@ fn check(arguments: &SystemArguments, command: &str, output: &mut Output) -> Res
     } else {
         format!(" --system {}", shell_quoted(command))
     };
-    output.line(format_args!("\n{success}. Next: {}{option} sweep {extent}", program()))?;
+    output.line(format_args!("\n{success}. Next: {}{option} sweep {sweep_options}", program()))?;
     Ok(Exit::Ok)
 }
 
@@ -140,7 +149,7 @@ pub(crate) fn simulator_for(
     };
     let Some(process) = process else { return Ok(None) };
     let simulator = process.simulator();
-    let delay = (started.elapsed() * DELAY_IN_STARTS).min(DELAY_MAX);
+    let delay = (started.elapsed() * DELAY_IN_STARTUP_TIMES).min(DELAY_MAX);
     let has_checkpoints =
         simulator.system().declaration.server.as_ref().is_some_and(|server| server.has_checkpoints);
     let measured = process.clone();

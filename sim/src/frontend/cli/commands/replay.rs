@@ -1,15 +1,15 @@
 //! `seaworthy replay`: repeats a run, and compares it with the saved one.
 
 use super::replay_similar::{Likeness, SimilarRuns};
-use super::replayed_run::{ReplayedRun, compare_versions, panicked, record, show};
+use super::replayed_run::{ReplayedRun, make_control_runs, panicked, record, show};
 use super::run::sources_to_run;
 use super::run_page::{RunPage, lasting_argument};
 use crate::frontend::cli::arguments::{HumanOrJson, ReplayArguments};
 use crate::frontend::cli::formats::human_output;
 use crate::frontend::cli::formats::json_output::RunObject;
 use crate::frontend::cli::formats::kept_tests::note_single_run;
-use crate::frontend::cli::inputs::fuzz_input;
 use crate::frontend::cli::inputs::saved_failures::full_target;
+use crate::frontend::cli::inputs::{NamedRun, fuzz_input, link};
 use crate::frontend::cli::terminal::interrupt::is_interrupted;
 use crate::frontend::cli::terminal::output::{BAD, GOOD, UNSURE, is_quiet, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output, no_failure};
@@ -30,6 +30,9 @@ use seaworthy_search::sweep::{KnownFile, Source, Summary};
 use std::ops::ControlFlow::{Break, Continue};
 use std::path::{Path, PathBuf};
 
+/// A saved failure's message is shortened to this length in the summary.
+const MESSAGE_LENGTH_MAX: usize = 300;
+
 /// A pack that is being used as the system under test.
 pub(crate) struct Pack {
     pub(crate) argument: String,
@@ -44,10 +47,10 @@ pub(crate) fn replay(
     pack: Option<&Pack>,
     output: &mut Output,
 ) -> Result<Exit, Error> {
-    let own_pack = pack.filter(|pack| arguments.failure.target.as_ref() == Some(&pack.argument));
-    let exit = if let Some(own_pack) = own_pack {
-        let scenario = own_pack.folder.join(SCENARIO);
-        replay_target(simulator, arguments, (&scenario.to_string_lossy(), pack), output)?
+    let replayed_pack = pack.filter(|pack| arguments.failure.target.as_ref() == Some(&pack.argument));
+    let exit = if let Some(replayed_pack) = replayed_pack {
+        let scenario = replayed_pack.folder.join(SCENARIO);
+        replay_target(simulator, arguments, &scenario.to_string_lossy(), pack, output)?
     } else if let Some(path) = fuzz_input::named_by(&arguments.failure) {
         if arguments.inspection.has_tool() {
             return Err(Error::Input(
@@ -57,7 +60,7 @@ pub(crate) fn replay(
         super::replay_fuzz_input::replay(simulator, arguments, path, output)?
     } else {
         let target = full_target(simulator.system(), &arguments.failure)?;
-        replay_target(simulator, arguments, (&target, pack), output)?
+        replay_target(simulator, arguments, &target, pack, output)?
     };
     output.flush()?;
     Ok(if is_interrupted() { Exit::Interrupted } else { exit })
@@ -67,10 +70,11 @@ pub(crate) fn replay(
 fn replay_target(
     simulator: &Simulator,
     arguments: &ReplayArguments,
-    (target, pack): (&str, Option<&Pack>),
+    target: &str,
+    pack: Option<&Pack>,
     output: &mut Output,
 ) -> Result<Exit, Error> {
-    if let Some((source, seed)) = crate::frontend::cli::inputs::link::open(simulator, target)? {
+    if let Some((source, seed)) = link::open(simulator, target)? {
         return replay_seed(simulator, arguments, &source, arguments.failure.seed.unwrap_or(seed), output);
     }
     match (arguments.failure.seed, find_artifact(Path::new(target))) {
@@ -81,7 +85,7 @@ fn replay_target(
             }
             Ok(exit)
         }
-        (None, Some(dir)) => replay_saved_failure(simulator, arguments, (&dir, pack), output),
+        (None, Some(dir)) => replay_saved_failure(simulator, arguments, &dir, pack, output),
         (None, None) => Err(no_failure(simulator, "replay", target)),
     }
 }
@@ -99,14 +103,15 @@ fn replay_seed(
         Ok(scenario) => scenario,
         Err(panic) => return panicked(arguments, source, seed, panic, output),
     };
-    let mut run = match catch_panic(|| ReplayedRun::repeat(simulator, arguments, (&scenario, seed), None)) {
+    let mut run = match catch_panic(|| ReplayedRun::repeat(simulator, arguments, &scenario, seed, None)) {
         Ok(Continue(run)) => run,
         Ok(Break(end)) => return end,
         Err(panic) => return panicked(arguments, source, seed, panic, output),
     };
     drop(journal_entry);
     Summary::of_system(simulator.system(), &[], &known).conclude(source, &mut run.report);
-    run.show(Some(source), false, output)?;
+    let awaits_comparison = false;
+    run.show(Some(source), awaits_comparison, output)?;
     if arguments.format == HumanOrJson::Json {
         RunObject::new(&run.report, run.explanation(), None).print(output)?;
     }
@@ -138,14 +143,15 @@ fn open(simulator: &Simulator, dir: &Path) -> Result<Artifact, Error> {
 fn replay_saved_failure(
     simulator: &Simulator,
     arguments: &ReplayArguments,
-    (dir, pack): (&Path, Option<&Pack>),
+    dir: &Path,
+    pack: Option<&Pack>,
     output: &mut Output,
 ) -> Result<Exit, Error> {
     let known = arguments.known.read().map_err(Error::Input)?;
     let artifact = open(simulator, dir)?;
     let seed = artifact.result.run.seed;
-    let saved = artifact.result.run.fingerprint.0;
-    let repeat = || ReplayedRun::repeat(simulator, arguments, (&artifact.scenario, seed), Some(saved));
+    let fingerprint = artifact.result.run.fingerprint.0;
+    let repeat = || ReplayedRun::repeat(simulator, arguments, &artifact.scenario, seed, Some(fingerprint));
     let mut run = match catch_panic(repeat) {
         Ok(Continue(run)) => run,
         Ok(Break(end)) => return end,
@@ -154,48 +160,71 @@ fn replay_saved_failure(
             return panicked(arguments, &source, seed, panic, output);
         }
     };
-    let own_inputs = run.recording.as_ref().filter(|_| pack.is_none());
-    let changed_inputs = super::programs::changed_inputs(&artifact, run.report.fingerprint, own_inputs)?;
+    // A pack brings its own inputs, so there are no local files to compare.
+    let local_recording = if pack.is_none() { run.recording.as_ref() } else { None };
+    let changed_inputs = super::programs::changed_inputs(&artifact, run.report.fingerprint, local_recording)?;
     let warn_of_changes =
         || changed_inputs.iter().for_each(|text| stderr_line!("{UNSURE}warning:{UNSURE:#} {text}"));
     let mut outcome = artifact.outcome_of(&run.report);
     let mut difference = first_difference(&artifact, arguments, &run)?;
-    let searches = 0 < arguments.similar
+
+    let tries_similar_runs = 0 < arguments.similar
         && !arguments.stops()
         && may_have_passed_by_chance(&artifact, outcome, &run.report);
-    let similar =
-        searches.then(|| SimilarRuns::search(simulator, &artifact, &known, arguments)).transpose()?;
+    let similar = if tries_similar_runs {
+        Some(SimilarRuns::search(simulator, &artifact, &known, arguments)?)
+    } else {
+        None
+    };
     if is_interrupted() {
         return Ok(Exit::Interrupted);
-    } else if let Some(similar @ SimilarRuns { found: Some(run), .. }) = &similar {
-        return show_similar(simulator, arguments, (similar, run), output).inspect(|_| warn_of_changes());
-    } else if outcome == ReplayOutcome::Fixed
-        && let Some(runs) = &similar
-    {
-        outcome = runs.outcome();
     }
-    conclude(simulator, &artifact, &known, (outcome, similar.as_ref()), &mut run.report);
+    if let Some(similar) = &similar {
+        if let Some(NamedRun { scenario, seed }) = &similar.found {
+            let exit = show_similar(simulator, arguments, similar, scenario, *seed, output)?;
+            warn_of_changes();
+            return Ok(exit);
+        }
+        if outcome == ReplayOutcome::Fixed {
+            outcome = similar.outcome();
+        }
+    }
+    conclude(simulator, &artifact, &known, outcome, similar.as_ref(), &mut run.report);
+
     let source = Source::find(&dir.join(SCENARIO).to_string_lossy(), simulator.system()).ok();
-    let awaits_comparison = run.recording.is_none() && run.report.fingerprint != saved && !is_quiet();
+    // Comparing the two runs needs a recording. If this one has none yet, `show` makes it.
+    let awaits_comparison = run.recording.is_none() && run.report.fingerprint != fingerprint && !is_quiet();
     run.show(source.as_ref(), awaits_comparison, output)?;
     if awaits_comparison {
         difference = first_difference(&artifact, arguments, &run)?;
     }
-    let dir = pack.filter(|pack| pack.folder == dir).map_or(dir, |pack| Path::new(&pack.argument));
+    let dir = shown_path(dir, pack);
     if arguments.format == HumanOrJson::Json {
         let mut object = RunObject::new(&run.report, run.explanation(), Some(dir));
         object.similar_runs = similar.map(|similar| serde_json::json!(similar));
         object.replay = Some(outcome_name(outcome));
         object.print(output)?;
     } else {
-        difference.map_or(Ok(()), |difference| human_output::difference(output, &difference))?;
-        similar.map_or(Ok(()), |similar| similar.print(output))?;
+        if let Some(difference) = difference {
+            human_output::difference(output, &difference)?;
+        }
+        if let Some(similar) = similar {
+            similar.print(output)?;
+        }
         output.line(replay_summary(&artifact, outcome, &run.report))?;
     }
     output.flush()?;
     warn_of_changes();
     run.write_page(Some(dir), None)?;
     Ok(Exit::from(&run.report))
+}
+
+/// The path by which the user knows a saved failure. For a pack, that is the pack itself, not the folder it was unpacked into.
+fn shown_path<'a>(dir: &'a Path, pack: Option<&'a Pack>) -> &'a Path {
+    match pack {
+        Some(pack) if pack.folder == dir => Path::new(&pack.argument),
+        _ => dir,
+    }
 }
 
 /// Where the run first differs from the saved one, if both traces can show that.
@@ -220,10 +249,12 @@ fn conclude(
     simulator: &Simulator,
     artifact: &Artifact,
     known: &KnownFile,
-    (outcome, similar): (ReplayOutcome, Option<&SimilarRuns>),
+    outcome: ReplayOutcome,
+    similar: Option<&SimilarRuns>,
     report: &mut RunReport,
 ) {
-    // A crash is detected without any of the user's checks, and the saved failure shows that this scenario can cause one.
+    // Don't complain that nothing was checked if the saved failure is a crash or a suspect. Those are detected without any
+    // of the user's checks, and the saved failure shows that this scenario can cause one.
     let saved = artifact.result.run.violation.as_ref().map(|found| found.property);
     if saved == Some(Property::NoPanic) || saved == Some(Property::SUSPECT) {
         report.reached.nothing_checked = report.reached.nothing_checked.and(Some(false));
@@ -256,18 +287,20 @@ fn may_have_passed_by_chance(artifact: &Artifact, outcome: ReplayOutcome, report
 fn show_similar(
     simulator: &Simulator,
     arguments: &ReplayArguments,
-    (similar, (scenario, seed)): (&SimilarRuns, &(Scenario, u64)),
+    similar: &SimilarRuns,
+    scenario: &Scenario,
+    seed: u64,
     output: &mut Output,
 ) -> Result<Exit, Error> {
-    let (report, mut recording) = record(simulator, arguments, RunRequest::new(scenario, *seed));
+    let (report, mut recording) = record(simulator, arguments, RunRequest::new(scenario, seed));
     if is_interrupted() {
         return Ok(Exit::Interrupted);
     }
-    compare_versions(simulator, arguments, scenario, (&report, &mut recording));
+    make_control_runs(simulator, arguments, scenario, &report, &mut recording);
     let folder = write(&arguments.failure.out, scenario, &report, &recording)
         .inspect_err(|error| stderr_line!("{BAD}warning:{BAD:#} the failing run could not be saved: {error}"))
         .ok();
-    show(arguments, None, (&report, &recording), output)?;
+    show(arguments, None, &report, &recording, output)?;
     if arguments.format == HumanOrJson::Json {
         let mut object = RunObject::new(&report, explanation_text(&report, &recording), folder.as_deref());
         object.replay = Some(outcome_name(ReplayOutcome::SameFailure));
@@ -332,7 +365,10 @@ fn replay_summary(artifact: &Artifact, outcome: ReplayOutcome, report: &RunRepor
             )
         }
         ReplayOutcome::OtherFailure if let Some(message) = &artifact.evidence().message => {
-            format!("{BAD}different failure{BAD:#}: the saved one is {before}: {}", printable(message, 300))
+            format!(
+                "{BAD}different failure{BAD:#}: the saved one is {before}: {}",
+                printable(message, MESSAGE_LENGTH_MAX)
+            )
         }
         ReplayOutcome::OtherFailure => format!("{BAD}different failure{BAD:#}: the saved one is {before}"),
         ReplayOutcome::Fixed if let Some(reason) = findings.reasons().first() => {

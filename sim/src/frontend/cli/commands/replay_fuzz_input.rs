@@ -31,7 +31,7 @@ pub(crate) fn replay(
                 "an input for {target} is not a run, so --format json is not available"
             )));
         }
-        Input::Other { target, run, bytes } => return check(target, &|| run(&bytes), output),
+        Input::Other { target, run, bytes } => return run_other_target(target, &|| run(&bytes), output),
     };
     let source = Source::fixed(&path.to_string_lossy(), (*run.scenario).clone());
     let recorded = if arguments.trace.whole_values && run.random_bytes.is_none() {
@@ -44,7 +44,7 @@ pub(crate) fn replay(
         run.recorded(simulator)
     };
     let (report, recording) = match recorded {
-        Ok(run) => run,
+        Ok(recorded) => recorded,
         Err(panic) if is_json => return panicked(arguments, &source, run.seed, panic, output),
         Err(panic) => {
             output.line(format!("{BAD}PANIC{BAD:#} in the simulator or the core: {panic}"))?;
@@ -52,11 +52,12 @@ pub(crate) fn replay(
             return Ok(Exit::Internal);
         }
     };
-    show(arguments, None, (&report, &recording), output)?;
+    show(arguments, None, &report, &recording, output)?;
     RunPage { saved: Some(path), ..RunPage::new(&run.scenario, &report, &recording) }
         .write(arguments.trace.html.as_deref())?;
     let mut folder = None;
     if report.verdict == Verdict::Violation {
+        // Keep this text out of the JSON.
         let output = if is_json { &mut Output::stderr() } else { &mut *output };
         if run.random_bytes.is_some() {
             output.line(run.scenario.to_json())?;
@@ -75,7 +76,8 @@ pub(crate) fn replay(
     Ok(Exit::from(&report))
 }
 
-fn check(target: &str, run: &dyn Fn(), output: &mut Output) -> Result<Exit, Error> {
+/// Runs the input of a fuzz target that is no simulation, such as a parser. It fails by panicking.
+fn run_other_target(target: &str, run: &dyn Fn(), output: &mut Output) -> Result<Exit, Error> {
     match catch_panic(run) {
         Ok(()) => {
             output.line(format!("{GOOD}ok{GOOD:#} {target}"))?;

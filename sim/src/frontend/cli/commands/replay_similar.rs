@@ -2,6 +2,7 @@
 
 use crate::frontend::cli::arguments::ReplayArguments;
 use crate::frontend::cli::formats::human_output::counted;
+use crate::frontend::cli::inputs::NamedRun;
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::terminal::output::{BAD, UNSURE, note, stderr_line};
 use crate::frontend::cli::{Error, Output, threads};
@@ -10,7 +11,6 @@ use seaworthy_engine::base::text::program::program;
 use seaworthy_engine::base::text::safe_text::path_argument;
 use seaworthy_engine::engine::report::{Findings, RunReport, Suspect};
 use seaworthy_engine::engine::trace::RecordingLimit;
-use seaworthy_engine::scenarios::Scenario;
 use seaworthy_log_parsers::printable;
 use seaworthy_search::moved_times::with_varied_times;
 use seaworthy_search::output::artifact::{Artifact, ReplayOutcome, SCENARIO, write};
@@ -34,7 +34,7 @@ pub(super) struct SimilarRuns {
     other_failures: u64,
     /// The first run that breaks the saved rule, or else the first that violates the saved property.
     #[serde(skip)]
-    pub(super) found: Option<(Scenario, u64)>,
+    pub(super) found: Option<NamedRun>,
     /// The other failures, by their causes.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     other_causes: Vec<OtherCause>,
@@ -60,7 +60,7 @@ struct OtherCause {
     /// The folder in which the first run was saved, or `None`.
     artifact: Option<PathBuf>,
     #[serde(skip)]
-    run: (Scenario, u64),
+    run: NamedRun,
 }
 
 /// Other failures are saved in their own folder, so that the last saved failure is still the one being replayed.
@@ -110,19 +110,20 @@ impl SimilarRuns {
         known: &KnownFile,
         arguments: &ReplayArguments,
     ) -> Result<Self, Error> {
+        const ONLY_BATCH: usize = 0;
         let max_runs = arguments.similar;
         note(format_args!(
             "the saved seed does not reproduce the failure; trying up to {}",
             counted(max_runs, "similar run")
         ));
         let similar_run = super::programs::similar_runs(artifact)?;
-        let run = |number| {
+        let make_run = |number| {
             let (mut scenario, seed) = similar_run(number);
-            // For a system file, half of the runs also vary the times of the scenario's actions.
+            // For a system file, the last two of every four runs also vary the times of the scenario's actions.
             if simulator.system().declaration.has_machine() && 2 <= number % 4 {
                 scenario = with_varied_times(&scenario, seed);
             }
-            (catch_panic(|| simulator.run(&scenario, seed)), (scenario, seed))
+            (catch_panic(|| simulator.run(&scenario, seed)), NamedRun { scenario, seed })
         };
         let mut result = Self::default();
         let batches = [Batch {
@@ -131,37 +132,35 @@ impl SimilarRuns {
         }];
         let mut summary = Summary::of_system(simulator.system(), &batches, known);
         let interrupted = interrupt::watch_and_end_long_runs();
-        run_parallel_ordered(
-            max_runs,
-            threads(arguments.jobs),
-            interrupted,
-            &run,
-            &mut |_, (report, run)| {
-                result.tried += 1;
-                let outcome = report.map_or_else(Outcome::Panicked, Outcome::Finished);
-                if let Outcome::Finished(report) = &outcome {
-                    match Likeness::of(artifact, report) {
-                        Likeness::Rule => {
-                            result.found = Some(run);
-                            return ControlFlow::Break(());
-                        }
-                        Likeness::Property => {
-                            result.found.get_or_insert(run);
-                            return ControlFlow::Continue(());
-                        }
-                        Likeness::Nothing if known.covers(report) => {
-                            summary.count_known_run(0, &batches[0].source, report);
-                            return ControlFlow::Continue(());
-                        }
-                        Likeness::Nothing => {}
+        run_parallel_ordered(max_runs, threads(arguments.jobs), interrupted, &make_run, &mut |_,
+                                                                                              (
+            report,
+            run,
+        )| {
+            result.tried += 1;
+            let outcome = report.map_or_else(Outcome::Panicked, Outcome::Finished);
+            if let Outcome::Finished(report) = &outcome {
+                match Likeness::of(artifact, report) {
+                    Likeness::Rule => {
+                        result.found = Some(run);
+                        return ControlFlow::Break(());
                     }
+                    Likeness::Property => {
+                        result.found.get_or_insert(run);
+                        return ControlFlow::Continue(());
+                    }
+                    Likeness::Nothing if known.covers(report) => {
+                        summary.count_known_run(ONLY_BATCH, &batches[ONLY_BATCH].source, report);
+                        return ControlFlow::Continue(());
+                    }
+                    Likeness::Nothing => {}
                 }
-                if let Some(failure) = summary.count(0, run.1, &outcome) {
-                    result.add_other(run, &failure);
-                }
-                ControlFlow::Continue(())
-            },
-        );
+            }
+            if let Some(failure) = summary.count(ONLY_BATCH, run.seed, &outcome) {
+                result.add_other(run, &failure);
+            }
+            ControlFlow::Continue(())
+        });
         result.take_counts(summary);
         if result.found.is_none() {
             result.save_others(simulator, &arguments.failure.out.join(OTHER_FAILURES));
@@ -181,7 +180,7 @@ impl SimilarRuns {
         self.findings = summary.findings();
     }
 
-    fn add_other(&mut self, run: (Scenario, u64), failure: &Failure) {
+    fn add_other(&mut self, run: NamedRun, failure: &Failure) {
         let id = failure.cause_id();
         if let Some(cause) = self.other_causes.iter_mut().find(|cause| cause.id == id) {
             cause.runs += 1;
@@ -192,27 +191,30 @@ impl SimilarRuns {
     }
 
     fn save_others(&mut self, simulator: &Simulator, out: &Path) {
-        for cause in self.other_causes.iter_mut().take_while(|_| !interrupt::is_interrupted()) {
-            let (scenario, seed) = &cause.run;
-            let Ok((report, recording)) = catch_panic(|| {
-                simulator.execute(RunRequest::new(scenario, *seed).recorded_within(RecordingLimit::END_ONLY))
-            }) else {
-                continue;
-            };
-            cause.artifact = write(out, scenario, &report, &recording)
-                .inspect_err(|error| {
+        for cause in &mut self.other_causes {
+            if interrupt::is_interrupted() {
+                break;
+            }
+            let NamedRun { scenario, seed } = &cause.run;
+            let request = RunRequest::new(scenario, *seed).recorded_within(RecordingLimit::END_ONLY);
+            let Ok((report, recording)) = catch_panic(|| simulator.execute(request)) else { continue };
+            match write(out, scenario, &report, &recording) {
+                Ok(folder) => cause.artifact = Some(folder),
+                Err(error) => {
                     stderr_line!("{BAD}warning:{BAD:#} the failing run could not be saved: {error}")
-                })
-                .ok();
+                }
+            }
         }
     }
 
     /// What the similar runs say about a saved run that now passes.
     pub(super) fn outcome(&self) -> ReplayOutcome {
-        match self {
-            Self { other_failures: 1.., .. } => ReplayOutcome::OtherFailure,
-            Self { passed: 0, .. } => ReplayOutcome::Undecided,
-            _ => ReplayOutcome::Fixed,
+        if 0 < self.other_failures {
+            ReplayOutcome::OtherFailure
+        } else if self.passed == 0 {
+            ReplayOutcome::Undecided
+        } else {
+            ReplayOutcome::Fixed
         }
     }
 
@@ -231,7 +233,9 @@ impl SimilarRuns {
             if let Some(folder) = artifact {
                 output.line(format_args!("  Replay:  {} replay {}", program(), path_argument(folder)))?;
             }
-            id.iter().try_for_each(|id| output.line(format_args!("  Cause:   {id}")))?;
+            if let Some(id) = id {
+                output.line(format_args!("  Cause:   {id}"))?;
+            }
         }
         for Suspect { id, headline, runs, .. } in &self.suspects {
             let runs = counted(*runs, "similar run");

@@ -39,30 +39,36 @@ impl<'a> ReplayedRun<'a> {
     pub(super) fn repeat(
         simulator: &'a Simulator,
         arguments: &'a ReplayArguments,
-        (scenario, seed): (&'a Scenario, u64),
+        scenario: &'a Scenario,
+        seed: u64,
         saved: Option<u64>,
     ) -> ControlFlow<Result<Exit, Error>, Self> {
-        let record =
+        let record_with =
             |options| record(simulator, arguments, RunRequest::new(scenario, seed).with_options(options));
         let replayed = |report, recording| Self { simulator, arguments, scenario, report, recording };
         #[cfg(all(unix, feature = "process"))]
         if arguments.inspection.has_tool() {
-            let roles = (simulator.system().declaration.roles, scenario.cluster.servers());
-            let run = || record(Options::default());
-            return match crate::frontend::cli::inspection::inspect(&arguments.inspection, roles, saved, &run)
-            {
-                Ok(flow) => {
-                    flow.map_break(Ok).map_continue(|(report, recording)| replayed(report, Some(recording)))
+            use crate::frontend::cli::inspection::inspect;
+            let roles = simulator.system().declaration.roles;
+            let nodes = scenario.cluster.servers();
+            let run = || record_with(Options::default());
+            return match inspect(&arguments.inspection, roles, nodes, saved, &run) {
+                Ok(ControlFlow::Continue((report, recording))) => {
+                    ControlFlow::Continue(replayed(report, Some(recording)))
                 }
+                Ok(ControlFlow::Break(exit)) => ControlFlow::Break(Ok(exit)),
                 Err(error) => ControlFlow::Break(Err(error)),
             };
         }
-        // A second run would hit the breakpoint again. For a server, it would also cost more than recording the first.
+        // Usually we record the run at once, so that the user's own debug output appears only once. If it turns out to be
+        // long, we cut it off and run it again without a recording. That is no option with a breakpoint, which would be hit
+        // twice, or for a server, whose second run costs more than recording the first.
         let must_run_once = arguments.stops() || simulator.system().declaration.server.is_some();
-        let options = Options::default();
-        // Only a long run is made twice, so the user's own debug output usually appears only once.
-        let (report, recording) =
-            record(if must_run_once { options } else { Options { max_steps: LONG_RUN_STEPS, ..options } });
+        let mut options = Options::default();
+        if !must_run_once {
+            options.max_steps = LONG_RUN_STEPS;
+        }
+        let (report, recording) = record_with(options);
         // The step limit may have cut off the search for an expected violation that comes after this one.
         let may_hide_expected =
             report.verdict == Verdict::Violation && scenario.expect.iter().any(Expectation::is_violation);
@@ -70,18 +76,20 @@ impl<'a> ReplayedRun<'a> {
             return ControlFlow::Continue(replayed(report, Some(recording)));
         }
         drop(recording);
-        ControlFlow::Continue(replayed(simulator.execute(RunRequest::new(scenario, seed)).0, None))
+        let (whole_report, _) = simulator.execute(RunRequest::new(scenario, seed));
+        ControlFlow::Continue(replayed(whole_report, None))
     }
 
-    /// Prints the trace if it was requested, and the report if the format is `human`. `is_compared` means that the caller
+    /// Prints the trace if it was requested, and the report if the format is `human`. `awaits_comparison` means that the caller
     /// needs the recording, in order to compare it with the saved trace.
     pub(super) fn show(
         &mut self,
         source: Option<&Source>,
-        is_compared: bool,
+        awaits_comparison: bool,
         output: &mut Output,
     ) -> Result<(), Error> {
         let arguments = self.arguments;
+        // Recording a long run is slow, so tell the user its result first.
         let is_verdict_first =
             self.recording.is_none() && arguments.format == HumanOrJson::Human && !arguments.trace.trace;
         if is_verdict_first {
@@ -89,17 +97,15 @@ impl<'a> ReplayedRun<'a> {
         } else if self.recording.is_none() {
             failure::announce_failure(&self.report)?;
         }
-        if self.recording.is_none() && (is_compared || self.shows_recording()) {
+        if self.recording.is_none() && (awaits_comparison || self.output_needs_recording()) {
             self.record_again();
         }
         if let Some(recording) = &mut self.recording {
-            compare_versions(self.simulator, arguments, self.scenario, (&self.report, recording));
+            make_control_runs(self.simulator, arguments, self.scenario, &self.report, recording);
         }
         match &self.recording {
-            Some(recording) if is_verdict_first => {
-                print_explanation(source, (&self.report, recording), output)
-            }
-            Some(recording) => show(arguments, source, (&self.report, recording), output),
+            Some(recording) if is_verdict_first => print_explanation(source, &self.report, recording, output),
+            Some(recording) => show(arguments, source, &self.report, recording, output),
             None if is_verdict_first || arguments.format == HumanOrJson::Json => Ok(()),
             None => print_verdict(&self.report, output),
         }
@@ -121,7 +127,7 @@ impl<'a> ReplayedRun<'a> {
             .write(trace.html.as_deref())
     }
 
-    fn shows_recording(&self) -> bool {
+    fn output_needs_recording(&self) -> bool {
         let ReplayArguments { trace, format, .. } = self.arguments;
         let prints_explanation = is_explained(&self.report) && (*format == HumanOrJson::Json || !is_quiet());
         trace.trace || trace.html.is_some() || prints_explanation
@@ -143,11 +149,12 @@ impl<'a> ReplayedRun<'a> {
 
 /// Makes the control runs that the explanation uses. It skips them if they would hit a breakpoint, or if the trace
 /// replaces the explanation.
-pub(super) fn compare_versions(
+pub(super) fn make_control_runs(
     simulator: &Simulator,
     arguments: &ReplayArguments,
     scenario: &Scenario,
-    (report, recording): (&RunReport, &mut Recording),
+    report: &RunReport,
+    recording: &mut Recording,
 ) {
     let trace = &arguments.trace;
     let shows_only_trace = trace.trace && trace.html.is_none() && arguments.format == HumanOrJson::Human;
@@ -170,7 +177,8 @@ pub(super) fn record(
 pub(super) fn show(
     arguments: &ReplayArguments,
     source: Option<&Source>,
-    (report, recording): (&RunReport, &Recording),
+    report: &RunReport,
+    recording: &Recording,
     output: &mut Output,
 ) -> Result<(), Error> {
     if arguments.trace.trace {
@@ -179,7 +187,7 @@ pub(super) fn show(
     if arguments.format == HumanOrJson::Human {
         print_verdict(report, output)?;
         if !arguments.trace.trace {
-            print_explanation(source, (report, recording), output)?;
+            print_explanation(source, report, recording, output)?;
         }
     }
     Ok(())
@@ -199,7 +207,8 @@ fn is_explained(report: &RunReport) -> bool {
 
 fn print_explanation(
     source: Option<&Source>,
-    (report, recording): (&RunReport, &Recording),
+    report: &RunReport,
+    recording: &Recording,
     output: &mut Output,
 ) -> Result<(), Error> {
     if is_explained(report) && !is_quiet() {

@@ -3,7 +3,8 @@
 use super::run_page::{RunPage, lasting_argument};
 use crate::frontend::cli::arguments::{Format, RunArguments, TraceArguments};
 use crate::frontend::cli::formats::failure::{
-    announce_controls, announce_failure, complete, print, save, save_first, save_suspects, warn_of_unused,
+    announce_controls, announce_failure, finish_controls, print, save, save_early_if_slow, save_suspects,
+    warn_of_unused,
 };
 use crate::frontend::cli::formats::kept_tests::note_single_run;
 use crate::frontend::cli::formats::suspects_output;
@@ -105,30 +106,26 @@ fn run_one(
     let is_traced = arguments.trace.trace;
     let limit = recording_limit(&arguments.trace);
     let is_shown = is_traced || arguments.trace.html.is_some();
-    // A shrunk scenario expects its violation, but the user runs it to see the explanation.
+    // Explain even an expected violation if this is the only scenario: the user runs a shrunk one to see its explanation.
     let is_explained = summary.scenarios.len() == 1
         && matches!(&outcome, Outcome::Finished(report) if report.violation.is_some());
     // `replay` compares the saved trace with its own, so the saved trace must use the default, shortened values.
-    let record = (is_shown || is_explained).then_some(RecordingLimit { has_whole_values: false, ..limit });
+    let saved_limit = RecordingLimit { has_whole_values: false, ..limit };
+    let record = if is_shown || is_explained { Some(saved_limit) } else { None };
     if let Outcome::Finished(report) = &outcome {
         announce_controls(simulator, &source.scenario(seed), report);
     }
-    save_first(
-        &mut ExaminedRun::unrecorded(simulator, (source, seed), outcome.clone()),
-        &arguments.outcome.out,
-    );
+    let unrecorded = || ExaminedRun::unrecorded(simulator, (source, seed), outcome.clone());
+    save_early_if_slow(&mut unrecorded(), &arguments.outcome.out);
     let has_shown_verdict = show_verdict_first(arguments, source, &outcome, summary, output)?;
     let mut run = ExaminedRun::without_controls(simulator, (source, seed), outcome.clone(), record);
-    // SIGTERM may also have killed the process that was recording the run.
+    // Go back to the original outcome if SIGTERM may have killed the process that was recording the run.
     if run.recording.is_none() && interrupt::is_terminated() {
-        run = ExaminedRun::unrecorded(simulator, (source, seed), outcome.clone());
+        run = unrecorded();
     }
-    let whole = (is_shown && limit.has_whole_values && run.recording.is_some()).then(|| {
-        sparing_runs(|| {
-            simulator.execute(RunRequest::new(&source.scenario(seed), seed).recorded_within(limit)).1
-        })
-    });
-    if let Some(recording) = whole.as_ref().or(run.recording.as_ref()).filter(|_| is_traced) {
+    let shows_whole_values = is_shown && limit.has_whole_values && run.recording.is_some();
+    let with_whole_values = shows_whole_values.then(|| record_again(simulator, source, seed, limit));
+    if is_traced && let Some(recording) = with_whole_values.as_ref().or(run.recording.as_ref()) {
         print_trace(&arguments.trace, format, recording, output)?;
         output.flush()?;
     }
@@ -147,16 +144,26 @@ fn run_one(
     let suspects = save_suspects_of(&mut run, summary, &arguments.outcome.out);
     summary.count(position, seed, &run.outcome);
     report_with_controls(&mut run, arguments, SingleRun { is_traced, wall }, output)?;
-    if let Some(suspects) = suspects.filter(|_| format.reporter().explains_causes()) {
+    if format.reporter().explains_causes()
+        && let Some(suspects) = suspects
+    {
         suspects_output::print_saved(output, &suspects)?;
     }
-    write_page(&run, whole.as_ref().or(run.recording.as_ref()), &arguments.trace)?;
+    write_page(&run, with_whole_values.as_ref().or(run.recording.as_ref()), &arguments.trace)?;
     if let Outcome::Finished(report) = &run.outcome {
         output.flush()?;
         note_single_run(source, report);
     }
     summary.failures.extend(run.failure().cloned());
     Ok(())
+}
+
+/// Repeats a run for another recording of it. Signals don't interrupt this.
+fn record_again(simulator: &Simulator, source: &Source, seed: u64, limit: RecordingLimit) -> Recording {
+    let (_, recording) = sparing_runs(|| {
+        simulator.execute(RunRequest::new(&source.scenario(seed), seed).recorded_within(limit))
+    });
+    recording
 }
 
 /// Runs one seed. With `verify_determinism`, it runs the seed twice and compares the results.
@@ -197,7 +204,7 @@ fn show_verdict_first(
         _ => return Ok(false),
     };
     summary.conclude(source, &mut report);
-    // People look for the verdict below the trace.
+    // Hold the verdict back if a trace follows, because people look for it below the trace.
     if arguments.trace.trace && arguments.outcome.format == Format::Human {
         announce_failure(&report)?;
         return Ok(false);
@@ -216,11 +223,11 @@ fn report_with_controls(
     output: &mut Output,
 ) -> Result<(), Error> {
     output.flush()?;
-    let added = complete(run, &arguments.outcome.out);
+    let findings_of_controls = finish_controls(run, &arguments.outcome.out);
     let reporter = arguments.outcome.format.reporter();
     // A trace takes the place of the explanation, but cannot show what the controls have found.
     if how.is_traced && reporter.explains_causes() && !is_quiet() {
-        print(output, added)?;
+        print(output, findings_of_controls)?;
     }
     reporter.single_run(output, run, how)?;
     Ok(output.flush()?)
@@ -274,6 +281,6 @@ pub(crate) fn print_trace(
         arguments.until.is_none_or(|until| line.at <= Time::ZERO + until)
             && arguments.node.is_none_or(|node| line.node == Some(node))
     };
-    let Some(print) = format.reporter().trace_printer() else { return Ok(()) };
-    Ok(for_each_line(recording, &mut |line| if wanted(line) { print(output, line) } else { Ok(()) })?)
+    let Some(print_line) = format.reporter().trace_printer() else { return Ok(()) };
+    Ok(for_each_line(recording, &mut |line| if wanted(line) { print_line(output, line) } else { Ok(()) })?)
 }

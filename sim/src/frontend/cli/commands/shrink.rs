@@ -83,7 +83,8 @@ pub(crate) fn shrink_failure(
         );
     }
     let scenario = without_bugs.unwrap_or_else(|| failure.scenario.clone());
-    shrink_within(simulator, &NamedRun { scenario, seed: failure.seed }, &|_, _| true, limits, interrupted)
+    let no_premise = |_: &_, _| true;
+    shrink_within(simulator, &NamedRun { scenario, seed: failure.seed }, &no_premise, limits, interrupted)
 }
 
 /// Like `shrink_failure`, but keeps all the injected bugs, and only considers scenarios that satisfy `premise`.
@@ -109,17 +110,15 @@ pub(super) fn shrink_within(
     };
     let shrunk = shrink_with_premise(&failure.scenario, failure.seed, &options, premise);
     spinner.into_inner().expect("no update panics").finish();
-    if let Ok(shrunk) = &shrunk
-        && shrunk.stopped
-        && !interrupted.load(Ordering::Relaxed)
-        && simulator.system().declaration.server.is_some()
-    {
-        stderr_line!("{UNSURE}note:{UNSURE:#} {}", advice_on_budget(shrunk, started.elapsed()));
+    let shrunk = shrunk?;
+    let has_hit_limit = shrunk.stopped && !interrupted.load(Ordering::Relaxed);
+    if has_hit_limit && simulator.system().declaration.server.is_some() {
+        stderr_line!("{UNSURE}note:{UNSURE:#} {}", advice_on_budget(&shrunk, started.elapsed()));
     }
-    if let Some(text) = shrunk.as_ref().ok().and_then(|shrunk| needed_settings(&failure.scenario, shrunk)) {
+    if let Some(text) = needed_settings(&failure.scenario, &shrunk) {
         stderr_line!("{UNSURE}note:{UNSURE:#} {text}");
     }
-    shrunk
+    Ok(shrunk)
 }
 
 fn progress_line(progress: &Progress) -> String {
@@ -140,6 +139,7 @@ pub(super) fn without_needless_bugs(
     let without_bugs = scenario.without_bugs();
     let shortened = without_long_tail(simulator, &without_bugs, &original);
     let control = run(&shortened)?;
+    // The shortened scenario only stands for the whole one if its run ends before the two differ.
     let is_same_run = shortened == without_bugs || control.virtual_time <= shortened.duration;
     (is_same_run && control.cause()? == cause).then_some(without_bugs)
 }
@@ -159,12 +159,13 @@ fn other_failure(out: &Path, NamedRun { scenario, seed }: &NamedRun) -> Error {
 pub(super) fn save_in(out: &Path, scenario: &Scenario) -> Option<PathBuf> {
     let text = scenario.to_short_json();
     let path = out.join(format!("scenario-{}.json", Fingerprint(xxh3_64(text.as_bytes()))));
-    let saved = files::save_once(&path, text.as_bytes());
-    saved
-        .inspect_err(|error| {
-            stderr_line!("{UNSURE}warning:{UNSURE:#} cannot write {}: {error}", path.display())
-        })
-        .ok()
+    match files::save_once(&path, text.as_bytes()) {
+        Ok(saved) => Some(saved),
+        Err(error) => {
+            stderr_line!("{UNSURE}warning:{UNSURE:#} cannot write {}: {error}", path.display());
+            None
+        }
+    }
 }
 
 /// Writes the scenario to `--output` or to stdout, and then reports on its run. `saved` is a file that already contains
@@ -178,14 +179,14 @@ fn write(
 ) -> Result<(), Error> {
     let ShrunkScenario { scenario, seed, .. } = shrunk;
     let is_json = arguments.format == HumanOrJson::Json;
-    let named = arguments.output.as_ref().filter(|path| *path != "-");
-    match named {
+    let output_file = arguments.output.as_ref().filter(|path| *path != "-");
+    match output_file {
         Some(path) => write_result(path, scenario, output)?,
         None if is_json => {}
         None => output.text(scenario.to_short_json().as_bytes())?,
     }
     output.flush()?;
-    let file = named.cloned().or(saved).or_else(|| save_in(&arguments.failure.out, scenario));
+    let file = output_file.cloned().or(saved).or_else(|| save_in(&arguments.failure.out, scenario));
     let file = file.as_deref().map(Path::to_string_lossy);
     let stderr = &mut Output::stderr();
     let needs_recording = is_json || arguments.html.is_some();
@@ -209,9 +210,12 @@ fn write(
         stderr.flush()?;
     }
     let Some(file) = file.as_deref().map(path_argument) else { return Ok(()) };
-    let commands = if named.is_some() && !is_json { output } else { &mut *stderr };
-    next_commands(program(), &file, *seed).into_iter().try_for_each(|line| commands.line(line))?;
-    commands.flush()?;
+    let is_stdout_free = output_file.is_some() && !is_json;
+    let stream = if is_stdout_free { output } else { &mut *stderr };
+    for line in next_commands(program(), &file, *seed) {
+        stream.line(line)?;
+    }
+    stream.flush()?;
     let Some(run) = run else { return Ok(()) };
     if run.report.evidence().can_be_followed() {
         stderr.line(format_args!("Harm:    {} harm {file} --seed {seed}", program()))?;
@@ -276,8 +280,10 @@ impl<'a> ShrunkRun<'a> {
 
     pub(super) fn print_size(&self, output: &mut Output) -> io::Result<()> {
         output.line(summary(self.shrunk))?;
-        let reason = reason_for_size(self.shrunk, &self.report, &self.recording);
-        reason.map_or(Ok(()), |reason| output.line(format_args!("{UNSURE}note:{UNSURE:#} {reason}")))
+        if let Some(reason) = reason_for_size(self.shrunk, &self.report, &self.recording) {
+            output.line(format_args!("{UNSURE}note:{UNSURE:#} {reason}"))?;
+        }
+        Ok(())
     }
 
     pub(super) fn print_report(&self, output: &mut Output) -> io::Result<()> {

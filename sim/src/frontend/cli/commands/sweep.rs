@@ -62,34 +62,31 @@ pub(crate) fn sweep(
     let mut file = ProgressFile::of(tested, arguments);
     let saved = progress::find(&mut file, arguments)?;
     let budget = saved.as_ref().map_or_else(|| Budget::of(arguments), |saved| saved.setup.budget);
-    let requested = requested(simulator, arguments, budget)?;
+    let requested = requested_runs(simulator, arguments, budget)?;
     let is_endless = arguments.runs.is_none() && requested.iter().any(|(_, seeds)| *seeds == ALL_SEEDS);
-    if is_endless && budget.time_limit.is_some() && arguments.time_limit.is_none() {
-        return Err(Error::Input(
-            "this sweep was started with --for and has no end, so --resume needs --for too".into(),
-        ));
-    }
-    if !budget.is_set && arguments.has_budget() && arguments.swarm_seeds.is_none() {
-        note(
-            "this sweep was started without --for, so --for adds no seeds; for a longer sweep, leave out --resume",
-        );
-    }
-    let (planned_runs, scenarios_beyond_runs) = planned_runs(arguments, requested);
+    check_resumed_budget(arguments, budget, is_endless)?;
+    let (planned_runs, scenarios_beyond_runs) = plan_runs(arguments, requested);
     let batches = planned_runs.batches(arguments.shard);
     if runs(&batches) == 0 {
         let shard = arguments.shard.map_or_else(String::new, |shard| format!(" of shard {shard}"));
         stderr_line!("{UNSURE}nothing was run{UNSURE:#}: the range of seeds{shard} is empty");
-        // `merge` must be able to tell an empty shard from a lost one.
+        // An empty shard still prints a result, so that `merge` can tell it from a lost one.
         if arguments.shard.is_none() || !reporter.is_mergeable() {
             return Ok(Exit::NothingRan);
         }
     }
-    length_notice::about_seeds(arguments).into_iter().for_each(note);
+    if let Some(notice) = length_notice::about_seeds(arguments) {
+        note(notice);
+    }
+
     let setup = Setup::of(simulator, budget, planned_runs.to_plan(), &known);
     let mut keeper = ProgressKeeper::new(file, setup, simulator, &batches, arguments.resume);
-    let stored = saved.map(|saved| keeper.accept(saved, arguments.shard)).transpose()?;
-    let unused = stored.as_ref().map(|stored| stored.summary.without_used_seeds(&batches));
-    let unused = unused.as_ref().unwrap_or(&batches);
+    let stored = match saved {
+        Some(saved) => Some(keeper.accept(saved, arguments.shard)?),
+        None => None,
+    };
+    let without_used_seeds = stored.as_ref().map(|stored| stored.summary.without_used_seeds(&batches));
+    let batches_to_run = without_used_seeds.as_ref().unwrap_or(&batches);
     let batches_of_all_shards = planned_runs.batches(None);
     let observation = match &stored {
         Some(stored) => {
@@ -101,18 +98,20 @@ pub(crate) fn sweep(
     if let Some(stored) = stored {
         keeper.confirm(&stored)?;
         counted.restore(stored, simulator, &batches).ok_or_else(|| keeper.misfit())?;
-        counted.plan(unused, arguments);
+        counted.plan(batches_to_run, arguments);
     }
     for (position, failure) in counted.failures.iter() {
         let file = batches.get(position).and_then(|batch| batch.source.file());
         reporter.earlier_failure(output, file, failure)?;
     }
-    let running = RunningSweep::new(simulator, arguments, (unused, &known), &counted);
+
+    let running = RunningSweep::new(simulator, arguments, batches_to_run, &known, &counted);
     running.make_runs(&mut counted, &mut keeper, &mut further, output)?;
     running.finish(&mut counted);
     note_sweep(&counted.summary, &batches, arguments.fits_screen());
     // Shards can only be merged if their plans are equal, so a resumed shard reports its original time limit.
-    let time_limit = budget.time_limit.or(arguments.time_limit.filter(|_| !counted.is_complete(arguments)));
+    let is_stopped_by_time = arguments.time_limit.is_some() && !counted.is_complete(arguments);
+    let time_limit = budget.time_limit.or(if is_stopped_by_time { arguments.time_limit } else { None });
     counted.summary.scenarios_beyond_runs = scenarios_beyond_runs;
     counted.summary.reached_max_failures = arguments.max_failures.get() <= counted.failed;
     if arguments.time_limit.is_some() && is_endless {
@@ -120,19 +119,34 @@ pub(crate) fn sweep(
     }
     let plan = Plan { time_limit, ..plan(simulator, arguments, &planned_runs) };
     keeper.note_how_to_continue();
-    let exit = report::report(simulator, arguments, (plan, &batches), counted, further, output)?;
+    let exit = report::report(simulator, arguments, plan, &batches, counted, further, output)?;
     keeper.close();
     Ok(exit)
 }
 
+/// Compares the limits on this command line with the `budget` that the sweep first started with.
+fn check_resumed_budget(arguments: &SweepArguments, budget: Budget, is_endless: bool) -> Result<(), Error> {
+    if is_endless && budget.time_limit.is_some() && arguments.time_limit.is_none() {
+        return Err(Error::Input(
+            "this sweep was started with --for and has no end, so --resume needs --for too".into(),
+        ));
+    }
+    if !budget.is_set && arguments.has_budget() && arguments.swarm_seeds.is_none() {
+        note(
+            "this sweep was started without --for, so --for adds no seeds; for a longer sweep, leave out --resume",
+        );
+    }
+    Ok(())
+}
+
 /// The scenarios and seeds of all shards. Reads all scenarios, so that a mistake is reported before the first run.
-fn requested(
+fn requested_runs(
     simulator: &Simulator,
     arguments: &SweepArguments,
     budget: Budget,
 ) -> Result<Vec<(Source, Range<u64>)>, Error> {
-    if let Some(option) =
-        arguments.option_that_needs_code().filter(|_| !programs::can_observe_code(simulator))
+    if let Some(option) = arguments.option_that_needs_code()
+        && !programs::can_observe_code(simulator)
     {
         return Err(Error::Input(format!(
             "{option} needs a system file that does not have `code_coverage = false`"
@@ -141,13 +155,15 @@ fn requested(
     if arguments.exchanges {
         return each_interruption(simulator, arguments).map(|requested| vec![requested]);
     }
-    let by_default = arguments.scenarios.is_empty();
+    let uses_default_scenarios = arguments.scenarios.is_empty();
     let injects = !arguments.inject.bugs.is_empty();
     let defaults = if arguments.test_defaults { SEEDS_OF_TEST } else { SEEDS };
-    let (sources, seeds) = if by_default {
+    let (sources, default_count) = if uses_default_scenarios {
         let mut sources = bundled_sources(simulator.system())?;
-        // The scenarios that test the checkers say nothing about another bug.
-        sources.retain(|source| !injects || !source.tests_checkers());
+        if injects {
+            // Leave out the scenarios that test the checkers, because they say nothing about another bug.
+            sources.retain(|source| !source.tests_checkers());
+        }
         (sources, defaults.bundled)
     } else {
         let find = if injects { Source::find_all } else { find_sources };
@@ -157,12 +173,20 @@ fn requested(
             .map(|argument| find(argument, simulator.system()).inspect(|_| print_skipped(argument)));
         (found.collect::<Result<Vec<_>, _>>()?.concat(), defaults.named)
     };
-    let default = |seeds| if budget.is_set { ALL_SEEDS } else { 0..seeds };
-    let seeds = arguments.seeds.clone().unwrap_or(if arguments.crash_points { 0..1 } else { default(seeds) });
-    let mut all: Vec<_> =
-        sources.into_iter().inspect(print_warnings).map(|source| (source, seeds.clone())).collect();
-    let swarm = (by_default && !arguments.no_swarm).then_some(default(defaults.mix));
-    if let Some(seeds) = arguments.swarm_seeds.clone().or(swarm) {
+    sources.iter().for_each(print_warnings);
+    let default_seeds = |count| if budget.is_set { ALL_SEEDS } else { 0..count };
+    let seeds = match &arguments.seeds {
+        Some(seeds) => seeds.clone(),
+        None if arguments.crash_points => 0..1,
+        None => default_seeds(default_count),
+    };
+    let mut all: Vec<_> = sources.into_iter().map(|source| (source, seeds.clone())).collect();
+    let mix_seeds = match &arguments.swarm_seeds {
+        Some(seeds) => Some(seeds.clone()),
+        None if uses_default_scenarios && !arguments.no_swarm => Some(default_seeds(defaults.mix)),
+        None => None,
+    };
+    if let Some(seeds) = mix_seeds {
         let is_long =
             budget.time_limit.is_some() && arguments.runs.is_none() && SEEDS.mix < seeds.end - seeds.start;
         let mix = if is_long { Mix::with_mutants } else { Mix::random };
@@ -240,12 +264,15 @@ fn planned_of_endless_sweep(summary: &Summary, batches: &[Batch]) -> u64 {
 }
 
 /// Plans the runs within the limit of `--runs`. Also returns the number of sources that the limit leaves without a run.
-fn planned_runs(arguments: &SweepArguments, requested: Vec<(Source, Range<u64>)>) -> (PlannedRuns, u64) {
+fn plan_runs(arguments: &SweepArguments, requested: Vec<(Source, Range<u64>)>) -> (PlannedRuns, u64) {
     let sources = requested.len() as u64;
     let mut planned = PlannedRuns::new(requested);
     let left_out = arguments.runs.map_or(0, |runs| planned.limit(runs.get()));
     // The one-screen report lists this among its gaps, so it needs no note.
-    if let Some(runs) = arguments.runs.filter(|_| 0 < left_out && !arguments.fits_screen()) {
+    if let Some(runs) = arguments.runs
+        && 0 < left_out
+        && !arguments.fits_screen()
+    {
         note(format_args!(
             "--runs {runs} leaves out {} of {} scenarios and generators",
             grouped(left_out),

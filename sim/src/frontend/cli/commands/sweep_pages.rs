@@ -13,7 +13,10 @@ use std::path::{Path, PathBuf, absolute};
 /// Checks that the pages can be written at `path`, without overwriting the command's `inputs`. If the page goes in the
 /// `out` folder, this creates the folder, because a sweep would only do so at its first failure.
 pub(super) fn check(path: &Path, inputs: &[String], out: Option<&Path>) -> Result<(), Error> {
-    if let Some((out, page)) = out.and_then(|out| absolute(out).ok()).zip(absolute(path).ok()) {
+    if let Some(out) = out
+        && let Ok(out) = absolute(out)
+        && let Ok(page) = absolute(path)
+    {
         if out.starts_with(&page) {
             return Err(Error::Input(
                 "--html and --out refer to the same folder: give --html a file inside it".to_owned(),
@@ -39,9 +42,14 @@ type Timeline<'a> = &'a dyn Fn(usize, String) -> Option<String>;
 
 /// Writes all pages, and returns a message for the user. A cause without a timeline gets a page with its report.
 pub(super) fn write(path: &Path, page: &SweepPage<'_>, timeline: Timeline<'_>) -> Result<String, Error> {
-    let links = folder_of(path).map_or(Ok(Vec::new()), |folder| write_causes(path, &folder, page, timeline));
+    let links = match folder_of(path) {
+        Some(folder) => write_causes(path, &folder, page, timeline),
+        None => Ok(Vec::new()),
+    };
+    // Write the main page even if the pages of the causes failed, and report their error afterwards.
     OutputKind::Page.write(path, &page.text(links.as_deref().unwrap_or_default()))?;
-    links.map(|_| format!("wrote {}; open it in a browser", path.display()))
+    links?;
+    Ok(format!("wrote {}; open it in a browser", path.display()))
 }
 
 /// The page of a run of this process; `None` if the run was not recorded.
@@ -84,7 +92,10 @@ fn write_causes(
 
 /// The folder for the pages of the causes; `None` if the page goes to a terminal, a pipe or standard output.
 fn folder_of(path: &Path) -> Option<PathBuf> {
-    let mut name = path.file_stem().filter(|_| !is_stream(path))?.to_owned();
+    if is_stream(path) {
+        return None;
+    }
+    let mut name = path.file_stem()?.to_owned();
     name.push("-causes");
     Some(path.with_file_name(name))
 }

@@ -62,20 +62,24 @@ pub(super) fn find(given: &str) -> Option<String> {
 
 /// The text from `heading` up to the next heading of the same or a higher level.
 fn section(page: &str, heading: &str) -> Option<String> {
-    let level = |line: &str| {
-        line.split_once("# ")
-            .filter(|(marks, _)| marks.bytes().all(|it| it == b'#'))
-            .map(|(marks, _)| marks.len())
-    };
     let mut lines = page.lines().skip_while(|line| *line != heading);
     let mut text = format!("{}\n", lines.next()?);
     let mut is_code = false;
     for line in lines {
-        is_code ^= line.starts_with("```");
-        if !is_code && level(line).is_some() && level(line) <= level(heading) {
+        if line.starts_with("```") {
+            is_code = !is_code;
+        }
+        let level = heading_level(line);
+        if !is_code && level.is_some() && level <= heading_level(heading) {
             break;
         }
         text.extend([line, "\n"]);
     }
     Some(text)
+}
+
+/// The level of a Markdown heading, counting from 0. Returns `None` for any other line.
+fn heading_level(line: &str) -> Option<usize> {
+    let (further_marks, _) = line.split_once("# ")?;
+    further_marks.bytes().all(|byte| byte == b'#').then_some(further_marks.len())
 }

@@ -48,10 +48,16 @@ impl HistoryVerdict {
 
 impl CheckedHistory {
     pub(crate) fn verdict(&self) -> HistoryVerdict {
+        if self.result.answered == 0 {
+            return HistoryVerdict::Unchecked;
+        }
+        if self.result.rests_on_guess {
+            return HistoryVerdict::Undecided;
+        }
+        if self.result.why_unchecked.is_some() {
+            return HistoryVerdict::Unchecked;
+        }
         match self.result.report.verdict {
-            _ if self.result.answered == 0 => HistoryVerdict::Unchecked,
-            _ if self.result.rests_on_guess => HistoryVerdict::Undecided,
-            _ if self.result.why_unchecked.is_some() => HistoryVerdict::Unchecked,
             ReportedVerdict::Linearizable => HistoryVerdict::Ok,
             ReportedVerdict::NotLinearizable(_) => HistoryVerdict::Violation,
             ReportedVerdict::Undecided(_) | ReportedVerdict::NeedsWholeHistory => HistoryVerdict::Undecided,
@@ -65,9 +71,11 @@ impl CheckedHistory {
     }
 
     pub(crate) fn model(&self) -> &'static str {
-        self.result
-            .workload
-            .map_or(if self.result.rules.is_some() { "workloads" } else { "store" }, Workload::name)
+        match self.result.workload {
+            Some(workload) => workload.name(),
+            None if self.result.rules.is_some() => "workloads",
+            None => "store",
+        }
     }
 
     pub(crate) fn verdict_line(&self) -> VerdictLine {
@@ -90,11 +98,13 @@ impl CheckedHistory {
         if !self.parts.is_empty() {
             operations += &format!(" in {}", counted(self.parts.len() as u64, "file"));
         }
+        if report.operations == 0 {
+            return "no operations".to_owned();
+        }
+        if result.answered == 0 {
+            return format!("{operations} without an answer, so nothing was checked");
+        }
         let reason = match &report.verdict {
-            _ if report.operations == 0 => return "no operations".to_owned(),
-            _ if result.answered == 0 => {
-                return format!("{operations} without an answer, so nothing was checked");
-            }
             verdict if result.rests_on_guess => {
                 let outcome =
                     if matches!(verdict, ReportedVerdict::Linearizable) { "pass" } else { "violation" };
@@ -124,16 +134,16 @@ impl CheckedHistory {
         let report = &self.result.report;
         let cut_offs_in_parts = self.result.cut_offs.iter().map(|place| (&place.file, place.line));
         let cut_offs = report.cut_off.iter().map(|cut_off| (file, cut_off.line)).chain(cut_offs_in_parts);
-        let cut_offs =
-            cut_offs.map(|(file, line)| format!("{file}:{line}: the last event is cut off and was left out"));
-        let abandoned = (0 < report.abandoned).then(|| {
-            format!(
-                "{} never completed, so the outcome counts as unknown",
-                counted(report.abandoned as u64, "operation")
-            )
-        });
-        let others = abandoned.into_iter().chain(self.assumptions()).map(|text| format!("{file}: {text}"));
-        cut_offs.chain(others).collect()
+        let mut warnings = Vec::new();
+        for (file, line) in cut_offs {
+            warnings.push(format!("{file}:{line}: the last event is cut off and was left out"));
+        }
+        if 0 < report.abandoned {
+            let operations = counted(report.abandoned as u64, "operation");
+            warnings.push(format!("{file}: {operations} never completed, so the outcome counts as unknown"));
+        }
+        warnings.extend(self.assumptions().iter().map(|text| format!("{file}: {text}")));
+        warnings
     }
 
     /// Says which field was read in which role, and which were ignored. Returns `None` for a format without fields.

@@ -58,11 +58,14 @@ impl<'a> Description<'a> {
             // Old shards do not say what kind of system they have tested.
             is_raft: summary.checks.as_ref().map_or_else(is_raft, |checks| checks.is_raft),
             verdict: VerdictLine::of_sweep(summary),
-            doubt: summary.reached.suspects.doubt().filter(|_| summary.tally.failed() == 0),
-            hidden_failures: summary.hidden_failures().map(|(id, it)| Problem::of_hidden(id, it)).collect(),
+            doubt: if summary.tally.failed() == 0 { summary.reached.suspects.doubt() } else { None },
+            hidden_failures: summary
+                .hidden_failures()
+                .map(|(id, hidden)| Problem::of_hidden(id, hidden))
+                .collect(),
             suspects: summary.new_suspects().map(of_suspect).collect(),
             known_suspects: known_suspects
-                .filter_map(|it| Problem::of_known_suspect(it, summary, program))
+                .filter_map(|suspect| Problem::of_known_suspect(suspect, summary, program))
                 .collect(),
             undecided: summary.undecided.iter().map(|run| Problem::of_undecided(run, program)).collect(),
             known_causes: known_causes.map(|(id, cause)| Problem::of_known(id, cause, program)).collect(),

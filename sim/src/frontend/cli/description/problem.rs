@@ -140,7 +140,9 @@ pub(crate) fn command_by_seed(program: &str, failure: &Failure) -> String {
     let target = seed_target(&failure.argument, failure.seed);
     match failure.cause {
         FailureCause::NotDeterministic(_) => format!("{program} run {target} --verify-determinism"),
-        _ if let Some(folder) = failure.artifact.as_ref().filter(|_| failure.is_of_standard_input()) => {
+        _ if let Some(folder) = &failure.artifact
+            && failure.is_of_standard_input() =>
+        {
             format!("{program} replay {}", path_argument(folder))
         }
         _ => format!("{program} replay {target}"),

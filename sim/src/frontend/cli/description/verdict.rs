@@ -64,7 +64,14 @@ impl VerdictLine {
             Conclusion::Ok if 0 < tally.known() => (Tone::Unsure, "no new failure".to_owned()),
             Conclusion::Ok => (Tone::Good, conclusion.word().to_owned()),
         };
-        // A run with a suspect counts as ok, so "1 run, 1 ok" would read as a pass.
+        let rest = Self::counts_of_sweep(summary, conclusion, &word);
+        Self { tone, word, rest }
+    }
+
+    /// The part of a sweep's line that follows `word`.
+    fn counts_of_sweep(summary: &Summary, conclusion: Conclusion, word: &str) -> String {
+        let tally = &summary.tally;
+        // Leave out the ok runs if there are only suspects. Their runs count as ok, so "1 run, 1 ok" would read as a pass.
         let has_only_suspects = tally.ok == tally.runs && summary.new_suspects().next().is_some();
         let ok = if word == "ok" || has_only_suspects {
             String::new()
@@ -86,7 +93,7 @@ impl VerdictLine {
                 format!("; {why}{} not started", counted(missing, "run"))
             }
         };
-        let share = summary.shard.map_or_else(String::new, |shard| format!("; shard {shard}"));
+        let shard = summary.shard.map_or_else(String::new, |shard| format!("; shard {shard}"));
         let suspects = match summary.new_suspects().count() {
             0 => String::new(),
             count => format!("; {}", counted(count as u64, "suspect")),
@@ -103,8 +110,6 @@ impl VerdictLine {
         let earlier = String::from_iter(summary.earlier_versions().into_iter().map(|(version, runs)| {
             format!("; {} by Seaworthy {}", counted(runs, "run"), printable(version, LINE_MAX))
         }));
-        let rest =
-            format!(": {runs}{ok}{known}, {distinct} distinct{hidden}{suspects}{share}{earlier}{missing}");
-        Self { tone, word, rest }
+        format!(": {runs}{ok}{known}, {distinct} distinct{hidden}{suspects}{shard}{earlier}{missing}")
     }
 }

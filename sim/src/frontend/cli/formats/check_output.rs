@@ -16,8 +16,8 @@ use serde_json::json;
 use std::collections::BTreeMap;
 use std::io;
 
-/// The width of the explanation of a violation.
-const WIDTH: usize = 80;
+/// The width of the explanation of a violation: 80 columns, less its indentation.
+const WIDTH: usize = 78;
 
 /// How much of that width a timeline reserves for its operations' line numbers, if they are known.
 const PLACE_WIDTH: usize = 20;
@@ -36,10 +36,10 @@ pub(crate) fn human(output: &mut Output, history: &CheckedHistory) -> io::Result
             violation(output, history, counterexample)?;
         }
     }
-    history
-        .warnings()
-        .iter()
-        .try_for_each(|text| output.line(format_args!("{UNSURE}warning:{UNSURE:#} {text}")))
+    for text in history.warnings() {
+        output.line(format_args!("{UNSURE}warning:{UNSURE:#} {text}"))?;
+    }
+    Ok(())
 }
 
 /// Prints which operations cannot be ordered, and why.
@@ -49,7 +49,7 @@ fn violation(
     counterexample: &Counterexample,
 ) -> io::Result<()> {
     let lines = counterexample.reason.lines();
-    for line in lines.flat_map(|line| wrapped("", line.split_inclusive(' '), 0, WIDTH - 2)) {
+    for line in lines.flat_map(|line| wrapped("", line.split_inclusive(' '), 0, WIDTH)) {
         output.line(format_args!("  {line}"))?;
     }
     output.line("")?;
@@ -61,7 +61,7 @@ fn violation(
     }
     let (operations, places): (Vec<_>, Vec<_>) = shown.iter().cloned().unzip();
     let place_width = if history.result.places.is_empty() { 0 } else { PLACE_WIDTH };
-    let lines = timeline(&operations, WIDTH - 2 - place_width);
+    let lines = timeline(&operations, WIDTH - place_width);
     let width = lines.iter().map(|line| line.chars().count()).max().unwrap_or(0);
     // The operations are in the order of their starts, like the lines.
     for (line, place) in lines.iter().zip(places) {
@@ -288,8 +288,10 @@ impl Tally {
     pub(crate) fn conclusion(&self) -> Conclusion {
         // Faults can leave one run of many without any answer, so we tolerate that. But a history that has answers and
         // still checks nothing is a mistake.
-        let is_unchecked = self.unanswered < self.unchecked || self.ok == 0;
-        Conclusion::of(0 < self.violations, 0 < self.undecided + self.skipped_histories, is_unchecked)
+        let has_answers_but_no_check = self.unanswered < self.unchecked;
+        let is_unchecked = has_answers_but_no_check || self.ok == 0;
+        let is_undecided = 0 < self.undecided + self.skipped_histories;
+        Conclusion::of(0 < self.violations, is_undecided, is_unchecked)
     }
 
     pub(crate) fn count(&mut self, history: &CheckedHistory) {
@@ -300,7 +302,9 @@ impl Tally {
             HistoryVerdict::Undecided => self.undecided += 1,
             HistoryVerdict::Unchecked => {
                 self.unchecked += 1;
-                self.unanswered += u64::from(history.result.answered == 0);
+                if history.result.answered == 0 {
+                    self.unanswered += 1;
+                }
             }
         }
     }

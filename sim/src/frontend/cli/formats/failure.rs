@@ -62,16 +62,16 @@ pub(crate) fn warn_of_known(known: &KnownFile, summary: &Summary) {
 
 /// Warns of the rules and actions that had no effect in any run, for the batches at these positions.
 pub(crate) fn warn_of_unused(summary: &Summary, batches: &[Batch], positions: Range<usize>) {
-    for warnings in
-        positions.filter_map(|position| summary.unused_warnings(position, &batches[position].source))
-    {
-        print_diagnostics(&warnings);
+    for position in positions {
+        if let Some(warnings) = summary.unused_warnings(position, &batches[position].source) {
+            print_diagnostics(&warnings);
+        }
     }
 }
 
 /// Saves a slow or long run before it is repeated, because the user may give up or memory may run out during that.
 /// [`save`] completes the folder later, and reports any error.
-pub(crate) fn save_first(run: &mut ExaminedRun<'_>, out: &Path) {
+pub(crate) fn save_early_if_slow(run: &mut ExaminedRun<'_>, out: &Path) {
     if has_slow_runs(run.simulator) || matches!(&run.outcome, Outcome::Finished(report) if is_long(report)) {
         run.save(out);
     }
@@ -87,7 +87,8 @@ pub(crate) fn announce_failure(report: &RunReport) -> io::Result<()> {
 
 /// Prints a run's violation immediately, if its report has to wait for slow control runs.
 pub(crate) fn announce_controls(simulator: &Simulator, scenario: &Scenario, report: &RunReport) {
-    if let Some(found) = report.violation.as_ref().filter(|_| has_slow_controls(simulator, scenario, report))
+    if let Some(found) = &report.violation
+        && has_slow_controls(simulator, scenario, report)
     {
         let property = found.property.to_string();
         note(format_args!(
@@ -98,7 +99,7 @@ pub(crate) fn announce_controls(simulator: &Simulator, scenario: &Scenario, repo
 }
 
 /// Makes the control runs for a run that is already saved, and saves it again. Returns the new lines of its explanation.
-pub(crate) fn complete(run: &mut ExaminedRun<'_>, out: &Path) -> Vec<String> {
+pub(crate) fn finish_controls(run: &mut ExaminedRun<'_>, out: &Path) -> Vec<String> {
     if !run.awaits_slow_controls() || is_interrupted() {
         return Vec::new();
     }
@@ -106,7 +107,7 @@ pub(crate) fn complete(run: &mut ExaminedRun<'_>, out: &Path) -> Vec<String> {
     note(format_args!("{name} is saved; Ctrl-C skips the control runs that follow"));
     let notes = run.add_late_controls(is_interrupted);
     if notes.is_empty() {
-        return notes;
+        return Vec::new();
     }
     save(run, out);
     let lines = Explanation { notes, ..Explanation::default() }.text_lines();

@@ -119,9 +119,11 @@ impl<'a> RunObject<'a> {
     pub(crate) fn new(report: &'a RunReport, explanation: Option<String>, folder: Option<&Path>) -> Self {
         let artifact = folder.map(portable_path);
         let findings =
-            report.reached.findings_of_command.as_deref().filter(|_| report.verdict == Verdict::Ok);
-        let verdict =
-            findings.map_or(RunVerdict::End(report.verdict), |it| RunVerdict::OfCommand(it.conclusion()));
+            if report.verdict == Verdict::Ok { report.reached.findings_of_command.as_deref() } else { None };
+        let verdict = match findings {
+            Some(findings) => RunVerdict::OfCommand(findings.conclusion()),
+            None => RunVerdict::End(report.verdict),
+        };
         Self {
             record: RunRecord::with_verdict(report, None, verdict),
             verdict_reasons: findings.map_or_else(Vec::new, |findings| findings.reasons().to_vec()),

@@ -28,6 +28,18 @@ enum Case {
     Skipped,
 }
 
+impl Case {
+    /// The name of the XML element that holds the text of a case.
+    fn element(&self) -> &'static str {
+        match self {
+            Self::Passed => "system-out",
+            Self::Failure => "failure",
+            Self::Error => "error",
+            Self::Skipped => "skipped",
+        }
+    }
+}
+
 /// A test suite to which test cases are added.
 #[derive(Default)]
 struct Suite {
@@ -43,19 +55,20 @@ pub(crate) fn write(output: &mut Output, summary: &Summary) -> io::Result<()> {
     let description = Description::new(summary);
     let mut all = Suite::default();
     let mut suites = String::new();
-    // Both lists are in the order of the scenarios.
+    // Both lists are in the order of the scenarios, so each scenario takes its own from the front.
     let mut failures = summary.failures.iter();
     let mut undecided = summary.undecided.iter();
     for figures in summary.scenarios.iter().filter(|figures| figures.tally.runs > 0) {
-        let own = failures.by_ref().take(usize::try_from(figures.tally.failed()).unwrap_or(usize::MAX));
-        let undecided = undecided.by_ref().take(usize::try_from(figures.tally.cutoffs).unwrap_or(usize::MAX));
-        suites += &all.enclose(&figures.argument, scenario_suite(figures, own, undecided));
+        let as_length = |count: u64| usize::try_from(count).unwrap_or(usize::MAX);
+        let own_failures = failures.by_ref().take(as_length(figures.tally.failed()));
+        let own_undecided = undecided.by_ref().take(as_length(figures.tally.cutoffs));
+        suites += &all.add_suite(&figures.argument, scenario_suite(figures, own_failures, own_undecided));
     }
     if !description.suspects.is_empty() {
-        suites += &all.enclose("suspects", suspects_suite(&description));
+        suites += &all.add_suite("suspects", suspects_suite(&description));
     }
     if !summary.known_causes.is_empty() {
-        suites += &all.enclose("known causes", known_causes_suite(summary));
+        suites += &all.add_suite("known causes", known_causes_suite(summary));
     }
     if summary.tally.runs < summary.planned || summary.interrupted {
         let mut missing = Suite::default();
@@ -66,31 +79,31 @@ pub(crate) fn write(output: &mut Output, summary: &Summary) -> io::Result<()> {
             "not_started",
             &description.verdict.to_string(),
         );
-        suites += &all.enclose("sweep", missing);
+        suites += &all.add_suite("sweep", missing);
     }
     if summary.hidden_failures().next().is_some() {
-        suites += &all.enclose("hidden failures", hidden_failures_suite(summary));
+        suites += &all.add_suite("hidden failures", hidden_failures_suite(summary));
     }
     let findings = summary.findings();
-    // Undecided runs and suspects already have their own cases.
+    // Add the verdict's reasons as errors, unless undecided runs or suspects already have error cases of their own.
     if all.errors == 0 && !findings.reasons().is_empty() {
         let mut suite = Suite::default();
         let kind = serialized_name(&findings.conclusion());
         for gap in findings.reasons() {
             suite.case("checks", &gap.what, &Case::Error, &kind, &gap.to_string());
         }
-        suites += &all.enclose("checks", suite);
+        suites += &all.add_suite("checks", suite);
     }
     let gaps = summary.not_tested(Lists::Whole);
     if !gaps.is_empty() {
-        suites += &all.enclose("not tested", gaps_suite(&gaps));
+        suites += &all.add_suite("not tested", gaps_suite(&gaps));
     }
     if !summary.reached.not_judged.excuses.is_empty() {
-        suites += &all.enclose("not judged", excuses_suite(&summary.reached.not_judged));
+        suites += &all.add_suite("not judged", excuses_suite(&summary.reached.not_judged));
     }
     let shard = summary.shard.map_or_else(String::new, |shard| format!(" shard {shard}"));
     output.line(DECLARATION)?;
-    // The schema of Jenkins allows `skipped` only on a single suite.
+    // The totals leave out `skipped`, because the schema of Jenkins allows it only on a single suite.
     output.line(format_args!(
         r#"<testsuites name="seaworthy{shard}" {} time="{:.3}">"#,
         all.counts(),
@@ -106,7 +119,7 @@ pub(crate) fn write_failures(output: &mut Output, failures: &[Failure]) -> io::R
     let mut all = Suite::default();
     let mut suite = Suite::default();
     failures.iter().for_each(|failure| suite.failure(&failure.argument, failure));
-    let suite = all.enclose("sweep", suite);
+    let suite = all.add_suite("sweep", suite);
     output.line(DECLARATION)?;
     output.line(format_args!(
         "<testsuites name=\"seaworthy\" {}>\n{}</testsuites>",
@@ -128,7 +141,9 @@ fn scenario_suite<'a>(
     }
     if tally.cutoffs > 0 {
         let mut text = format!("{} of {} runs exceeded a limit", tally.cutoffs, tally.runs);
-        undecided.for_each(|run| text += &format!("\n{}: {}", run.reason(), run.replay_command()));
+        for run in undecided {
+            text += &format!("\n{}: {}", run.reason(), run.replay_command());
+        }
         suite.case(class, "undecided seeds", &Case::Error, "undecided", &text);
     }
     if 0 < tally.known() {
@@ -180,11 +195,9 @@ fn excuses_suite(not_judged: &NotJudged) -> Suite {
         |name: String, count: u64| format!("      <property name=\"{}\" value=\"{count}\"/>\n", Xml(&name));
     let mut properties = property("runs_without_answer".to_owned(), not_judged.runs_without_answer);
     for (name, counts) in &not_judged.excuses {
-        properties.extend(
-            counts
-                .iter()
-                .map(|(excuse, runs)| property(format!("{name}.{}", serialized_name(excuse)), *runs)),
-        );
+        for (excuse, runs) in counts.iter() {
+            properties += &property(format!("{name}.{}", serialized_name(excuse)), *runs);
+        }
     }
     let never =
         not_judged.text().map(|text| format!("    <system-out>never judged: {}</system-out>\n", Xml(&text)));
@@ -204,18 +217,20 @@ impl Suite {
 
     /// Adds a test case; the first line of `text` is its message.
     fn case(&mut self, class: &str, name: &str, case: &Case, kind: &str, text: &str) {
-        let (element, count) = match case {
-            Case::Passed => ("system-out", None),
-            Case::Failure => ("failure", Some(&mut self.failures)),
-            Case::Error => ("error", Some(&mut self.errors)),
-            Case::Skipped => ("skipped", Some(&mut self.skipped)),
-        };
         self.tests += 1;
-        let attributes = count.map_or_else(String::new, |count| {
-            *count += 1;
+        match case {
+            Case::Passed => {}
+            Case::Failure => self.failures += 1,
+            Case::Error => self.errors += 1,
+            Case::Skipped => self.skipped += 1,
+        }
+        let element = case.element();
+        let attributes = if matches!(case, Case::Passed) {
+            String::new()
+        } else {
             let message = text.lines().next().unwrap_or_default();
             format!(r#" type="{}" message="{}""#, Xml(kind), Xml(message))
-        });
+        };
         let class = Xml(class);
         let name = Xml(name);
         let text = Xml(text);
@@ -228,7 +243,7 @@ impl Suite {
     }
 
     /// Adds the counts of `suite` to these, and returns its XML.
-    fn enclose(&mut self, name: &str, suite: Suite) -> String {
+    fn add_suite(&mut self, name: &str, suite: Suite) -> String {
         let name = Xml(name);
         let counts = suite.counts();
         let skipped = suite.skipped;

@@ -23,6 +23,14 @@ pub(crate) fn note_single_run(source: &Source, report: &RunReport) {
     }
 }
 
+/// A kept test whose runs all passed.
+struct PassedTest<'a> {
+    name: &'a str,
+    /// The number of runs with a seed that the test lists.
+    listed_seeds: u64,
+    similar_runs: u64,
+}
+
 /// After a sweep, prints a note for each kept test whose runs all passed. With `fits_screen`, they share one line.
 pub(crate) fn note_sweep(summary: &Summary, batches: &[Batch], fits_screen: bool) {
     let mut passed = Vec::new();
@@ -30,22 +38,26 @@ pub(crate) fn note_sweep(summary: &Summary, batches: &[Batch], fits_screen: bool
         let runs = figures.tally.runs;
         if 0 < runs && figures.tally.ok == runs && is_kept(source) {
             let listed = seeds.iter().take(runs as usize).filter(|seed| source.listed_seeds().contains(seed));
-            passed.push((source.argument(), listed.count() as u64, runs));
+            let listed_seeds = listed.count() as u64;
+            passed.push(PassedTest {
+                name: source.argument(),
+                listed_seeds,
+                similar_runs: runs - listed_seeds,
+            });
         }
     }
-    let figures = |listed: u64, runs: u64| (counted(listed, "seed"), counted(runs - listed, "similar run"));
     if fits_screen && 1 < passed.len() {
-        let all_listed = passed.iter().map(|(_, listed, _)| listed).sum();
-        let all_runs = passed.iter().map(|(_, _, runs)| runs).sum();
-        let (listed, similar) = figures(all_listed, all_runs);
+        let listed = counted(passed.iter().map(|test| test.listed_seeds).sum(), "seed");
+        let similar = counted(passed.iter().map(|test| test.similar_runs).sum(), "similar run");
         let tests = counted(passed.len() as u64, "kept test");
         return note(format_args!(
             "{tests} pass with {listed} that they used to fail with, and in {similar}"
         ));
     }
-    for (test, listed, runs) in passed {
-        let (listed, similar) = figures(listed, runs);
-        note(format_args!("{test} passes with {listed} that it used to fail with, and in {similar}"));
+    for PassedTest { name, listed_seeds, similar_runs } in passed {
+        let listed = counted(listed_seeds, "seed");
+        let similar = counted(similar_runs, "similar run");
+        note(format_args!("{name} passes with {listed} that it used to fail with, and in {similar}"));
     }
 }
 

@@ -28,9 +28,10 @@ pub(crate) struct Progress {
     /// Whether only the first line is logged, with a dot in place of each later one.
     has_one_line: bool,
     started: Instant,
+    /// The number of finished units.
     done: u64,
-    /// The part of `done` that was done before `started`.
-    earlier: u64,
+    /// The part of `done` that was finished before `started`.
+    done_earlier: u64,
     /// The value of `done` in the last line that was logged.
     logged: u64,
     total: Option<u64>,
@@ -42,12 +43,12 @@ impl Progress {
         let watched = is_watched();
         let target = if watched { ProgressDrawTarget::stderr() } else { ProgressDrawTarget::hidden() };
         // If the rate cannot be written, no rate is shown.
-        let rate = |state: &ProgressState, out: &mut dyn Write| {
+        let write_rate = |state: &ProgressState, out: &mut dyn Write| {
             let _ = write!(out, "{}/s", rate(state.per_sec(), grouped));
         };
         let template = if total.is_some() { TEMPLATE } else { TEMPLATE_WITHOUT_TOTAL };
         let style = ProgressStyle::with_template(template).expect("the template is well formed");
-        let style = style.with_key("rate", rate);
+        let style = style.with_key("rate", write_rate);
         let bar = ProgressBar::with_draw_target(total, target).with_style(style).with_prefix(units);
         let started = Instant::now();
         Self {
@@ -57,7 +58,7 @@ impl Progress {
             has_one_line: false,
             started,
             done: 0,
-            earlier: 0,
+            done_earlier: 0,
             logged: 0,
             total,
         }
@@ -67,7 +68,7 @@ impl Progress {
     pub(crate) fn after(self, done: u64) -> Self {
         self.bar.set_position(done);
         self.bar.reset_eta();
-        Self { done, earlier: done, ..self }
+        Self { done, done_earlier: done, ..self }
     }
 
     /// Disables the progress lines that are logged when there is no terminal.
@@ -105,7 +106,7 @@ impl Progress {
 
     /// The units that this process has done, and the time that they have taken.
     pub(crate) fn pace(&self) -> (u64, Duration) {
-        (self.done - self.earlier, self.started.elapsed())
+        (self.done - self.done_earlier, self.started.elapsed())
     }
 
     /// The highest count that a logged line has shown. The bar doesn't count, because it disappears.

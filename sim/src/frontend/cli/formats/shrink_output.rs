@@ -29,7 +29,8 @@ pub(crate) struct ShownSize {
 impl ShownSize {
     pub(crate) fn of(ShrunkScenario { scenario, size, injected_faults, .. }: &ShrunkScenario) -> Self {
         let campaigns =
-            scenario.timeline.iter().filter(|it| matches!(it.action, Action::Campaign(_))).count() as u64;
+            scenario.timeline.iter().filter(|event| matches!(event.action, Action::Campaign(_))).count()
+                as u64;
         Self {
             size: Size { faults: size.faults.saturating_sub(campaigns), ..*size },
             campaigns,
@@ -66,18 +67,23 @@ pub(crate) fn needed_settings(given: &Scenario, shrunk: &ShrunkScenario) -> Opti
     let others =
         Vec::from_iter(given.settings.keys().filter(|name| !shrunk.scenario.settings.contains_key(*name)));
     let verb = if shrunk.stopped { "may need" } else { "needs" };
-    let parts = [
-        (!needed.is_empty()).then(|| format!("{verb} {}", listed(&needed))),
-        (!others.is_empty()).then(|| format!("also happens with the default for {}", listed(&others))),
-    ];
-    let parts = Vec::from_iter(parts.into_iter().flatten());
+    let mut parts = Vec::new();
+    if !needed.is_empty() {
+        parts.push(format!("{verb} {}", listed(&needed)));
+    }
+    if !others.is_empty() {
+        parts.push(format!("also happens with the default for {}", listed(&others)));
+    }
     (!parts.is_empty()).then(|| format!("the failure {}", parts.join("; it ")))
 }
 
 /// Estimates the budget that shrinking a server's failure would need, after it ran out of time at `elapsed`.
 pub(crate) fn advice_on_budget(shrunk: &ShrunkScenario, elapsed: Duration) -> String {
-    // The last passes take about thirty runs. Each action takes two more, but in a large scenario many go at once.
-    let runs_left = 30 + 2 * shrunk.size.actions().min(50);
+    const RUNS_OF_LAST_PASSES: u64 = 30;
+    const RUNS_PER_ACTION: u64 = 2;
+    /// Further actions cost no more runs, because in a large scenario many are removed at once.
+    const COSTLY_ACTIONS_MAX: u64 = 50;
+    let runs_left = RUNS_OF_LAST_PASSES + RUNS_PER_ACTION * shrunk.size.actions().min(COSTLY_ACTIONS_MAX);
     // The original run is not counted as a candidate.
     let runs = shrunk.candidates + 1;
     let minutes = (elapsed.as_secs() * (runs + runs_left) / runs).div_ceil(60).max(1);
@@ -100,9 +106,12 @@ pub(crate) fn reason_for_size(
     let wait = scenario.time_to_recover();
     let steps = steps_of_wait(report, recording);
     let waited_in_full = scenario.duration.0 + wait.0 <= report.virtual_time.0;
-    (waited_in_full && MANY_STEPS <= steps).then(|| {
+    if !waited_in_full || steps < MANY_STEPS {
+        return None;
+    }
     let steps = grouped(steps);
     let all = grouped(report.steps);
-        format!("{steps} of the {all} steps are spent in the final {wait} wait; with a shorter wait, a correct system might fail too")
-    })
+    Some(format!(
+        "{steps} of the {all} steps are spent in the final {wait} wait; with a shorter wait, a correct system might fail too"
+    ))
 }

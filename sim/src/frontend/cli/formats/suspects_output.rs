@@ -19,8 +19,12 @@ pub(crate) fn print_run(output: &mut Output, report: &RunReport) -> io::Result<(
     for suspect in suspects {
         output.line(format_args!("  - {}", suspect.headline))?;
         output.line(format_args!("    Suspect: {}", suspect.id))?;
-        suspect.known.iter().try_for_each(|reason| output.line(format_args!("    Known:   {reason}")))?;
-        suspect.replacement().iter().try_for_each(|advice| output.line(format_args!("    {advice}")))?;
+        if let Some(reason) = &suspect.known {
+            output.line(format_args!("    Known:   {reason}"))?;
+        }
+        if let Some(advice) = suspect.replacement() {
+            output.line(format_args!("    {advice}"))?;
+        }
     }
     Ok(())
 }
@@ -30,8 +34,11 @@ pub(crate) fn print_saved(output: &mut Output, summary: &Summary) -> io::Result<
     for suspect in summary.new_suspects().filter(|suspect| suspect.artifact.is_some()) {
         output.line("")?;
         output.line(format_args!("Suspect: {}", suspect.id))?;
-        let notes = summary.brief_of(suspect).filter(|_| !is_quiet()).map(|brief| brief.lead.clone());
-        let lead = Explanation { notes: notes.unwrap_or_default(), ..Explanation::default() };
+        let notes = match summary.brief_of(suspect) {
+            Some(brief) if !is_quiet() => brief.lead.clone(),
+            _ => Vec::new(),
+        };
+        let lead = Explanation { notes, ..Explanation::default() };
         lead.text_lines().iter().try_for_each(|line| output.line(line))?;
         for (label, command) in (SuspectText { suspect, program: program(), runs: 1 }).commands() {
             output.line(format_args!("{label:8} {command}"))?;

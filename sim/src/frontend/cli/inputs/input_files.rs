@@ -12,6 +12,7 @@ use std::io::{self, BufRead, BufReader, Read, Seek};
 use std::path::{Path, PathBuf};
 use walkdir::{DirEntry, WalkDir};
 
+const BUFFER_BYTES: usize = 1 << 16;
 const GZIP_MAGIC: &[u8] = b"\x1f\x8b";
 const ZSTD_MAGIC: &[u8] = b"\x28\xb5\x2f\xfd";
 
@@ -61,27 +62,37 @@ pub(crate) fn find_histories(arguments: &[String]) -> Result<Vec<InputFile>, Err
     let mut files = find_files(arguments)?;
     let in_folders = files.iter().filter(|file| file.is_in_folder).filter_map(|file| file.path.clone());
     let paths: BTreeSet<PathBuf> = tree_of(in_folders);
-    let history_of_run = |folder: &Path| {
-        let find = |name: &str| {
-            ["", ".gz", ".zst"]
-                .into_iter()
-                .find_map(|ending| paths.get(&folder.join([name, ending].concat())))
-        };
-        let is_run = 1 < RUN_HISTORIES.into_iter().chain(RUN_RESULTS).filter_map(find).count();
-        let is_empty = |path: &&PathBuf| fs::metadata(path).is_ok_and(|file| file.len() == 0);
-        RUN_HISTORIES.into_iter().filter_map(find).min_by_key(is_empty).filter(|_| is_run)
-    };
     for file in files.iter_mut().filter(|file| file.is_in_folder) {
         let Some(path) = &file.path else { continue };
-        let name = path.file_name().unwrap_or_default().to_string_lossy();
-        let name = name.trim_end_matches(".gz").trim_end_matches(".zst");
-        let is_other =
-            |folder: Option<&Path>| folder.and_then(history_of_run).is_some_and(|history| history != path);
-        let parts = path.ancestors().nth(2).filter(|folder| folder.ends_with("independent"));
-        file.is_beside_history = (RUN_HISTORIES.contains(&name) || RUN_RESULTS.contains(&name))
-            && (is_other(path.parent()) || is_other(parts.and_then(Path::parent)));
+        file.is_beside_history = is_beside_history(path, &paths);
     }
     Ok(files)
+}
+
+/// Whether `path` belongs to a Jepsen run whose history is another of `all` the files.
+fn is_beside_history(path: &Path, all: &BTreeSet<PathBuf>) -> bool {
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    let name = name.trim_end_matches(".gz").trim_end_matches(".zst");
+    if !RUN_HISTORIES.contains(&name) && !RUN_RESULTS.contains(&name) {
+        return false;
+    }
+    // The file is either directly in the run's folder, or in `independent/KEY` below it.
+    let independent = path.ancestors().nth(2).filter(|folder| folder.ends_with("independent"));
+    let mut run_folders = path.parent().into_iter().chain(independent.and_then(Path::parent));
+    run_folders.any(|folder| history_of_run(folder, all).is_some_and(|history| history != path))
+}
+
+/// The most exact history in `folder`, preferring one that isn't empty. Returns `None` if the folder is not a Jepsen run.
+fn history_of_run<'a>(folder: &Path, all: &'a BTreeSet<PathBuf>) -> Option<&'a PathBuf> {
+    let find = |name: &str| {
+        ["", ".gz", ".zst"].into_iter().find_map(|ending| all.get(&folder.join([name, ending].concat())))
+    };
+    let is_run = 1 < RUN_HISTORIES.into_iter().chain(RUN_RESULTS).filter_map(find).count();
+    if !is_run {
+        return None;
+    }
+    let is_empty = |path: &&PathBuf| fs::metadata(path).is_ok_and(|file| file.len() == 0);
+    RUN_HISTORIES.into_iter().filter_map(find).min_by_key(is_empty)
 }
 
 /// Adds the files below a folder. Symbolic links can lead to a folder again, as `latest` does in Jepsen's store, but it counts once.
@@ -119,20 +130,22 @@ impl InputFile {
     pub(crate) fn is_named_like_history(&self) -> bool {
         const RECORDS: [&str; 5] = ["csv", "tsv", "edn", "jsonl", "ndjson"];
         const TEXTS: [&str; 3] = ["json", "txt", "log"];
-        const ARCHIVES: [&str; 13] =
-            ["gz", "zst", "xz", "bz2", "lz4", "lzma", "br", "zip", "7z", "tar", "tgz", "txz", "rar"];
+        const READABLE_ARCHIVES: [&str; 2] = ["gz", "zst"];
+        const OTHER_ARCHIVES: [&str; 11] =
+            ["xz", "bz2", "lz4", "lzma", "br", "zip", "7z", "tar", "tgz", "txz", "rar"];
         let Some(path) = &self.path else { return false };
         let name = path.file_name().unwrap_or_default().to_string_lossy().to_ascii_lowercase();
         let is_saved_trace = || name == TRACE && path.with_file_name(RESULT).exists();
         if name.starts_with('.') || is_saved_trace() {
             return false;
         }
-        // A rotated file ends in a number.
-        let is_wrapper = |part: &&str| ARCHIVES.contains(part) || part.parse::<u32>().is_ok();
+        // Look past the ending of an archive, and the number that a rotated file ends in.
+        let is_wrapper = |part: &&str| {
+            READABLE_ARCHIVES.contains(part) || OTHER_ARCHIVES.contains(part) || part.parse::<u32>().is_ok()
+        };
         let extension = name.split('.').skip(1).filter(|part| !is_wrapper(part)).last();
         let is_called_history = name.contains("histor") || name.starts_with("jepsen.");
-        // We can decompress only the first two kinds of archive.
-        let is_unopened = ARCHIVES[2..].iter().any(|archive| name.rsplit('.').next() == Some(archive));
+        let is_unopened = OTHER_ARCHIVES.iter().any(|archive| name.rsplit('.').next() == Some(archive));
         match extension {
             Some(extension) if RECORDS.contains(&extension) => true,
             Some(extension) => {
@@ -159,7 +172,10 @@ impl InputFile {
             seaworthy_search::files::note_input(self.path.as_deref().unwrap_or(Path::new("/dev/stdin")));
             let Some(path) = &self.path else { return Self::decompressed(Box::new(io::stdin())) };
             let file = match &mut opened {
-                Some(file) => file.rewind().map(|()| file)?,
+                Some(file) => {
+                    file.rewind()?;
+                    file
+                }
                 None => opened.insert(File::open(path)?),
             };
             Self::decompressed(Box::new(file.try_clone()?))
@@ -167,7 +183,7 @@ impl InputFile {
     }
 
     fn decompressed(file: Box<dyn Read>) -> io::Result<Box<dyn Read>> {
-        let mut file = BufReader::with_capacity(1 << 16, file);
+        let mut file = BufReader::with_capacity(BUFFER_BYTES, file);
         let start = file.fill_buf()?;
         if start.starts_with(GZIP_MAGIC) {
             return Ok(Box::new(MultiGzDecoder::new(file)));

@@ -19,17 +19,19 @@ pub(crate) fn full_target(system: &SystemDescription, arguments: &FailureArgumen
         );
     }
     let Some(target) = target else {
-        return last(system, out).or_else(|| last(system, &out.join(SUSPECTS))).ok_or_else(|| {
-            Error::Input(format!(
-                "there is no saved failure in {}; `run` and `sweep` save the failures that they find",
-                out.display()
-            ))
-        });
+        return last_failure(system, out).or_else(|| last_failure(system, &out.join(SUSPECTS))).ok_or_else(
+            || {
+                Error::Input(format!(
+                    "there is no saved failure in {}; `run` and `sweep` save the failures that they find",
+                    out.display()
+                ))
+            },
+        );
     };
     let path = Path::new(target);
     let found = match seed {
         Some(_) => None,
-        None if path.exists() => last(system, path),
+        None if path.exists() => last_failure(system, path),
         None if out.join(path).join(RESULT).exists() => Some(portable_path(out.join(path))),
         None => find_by_prefix(path, out)?,
     };
@@ -38,7 +40,7 @@ pub(crate) fn full_target(system: &SystemDescription, arguments: &FailureArgumen
 
 /// The newest failure of this system in `folder`, even if only its test can repeat it. Several programs may share the
 /// folder, so we only fall back to another system's failure if this one has none. Reading it then names the right program.
-fn last(system: &SystemDescription, folder: &Path) -> Option<String> {
+fn last_failure(system: &SystemDescription, folder: &Path) -> Option<String> {
     let saved = newest_first(folder);
     let newest = saved.first()?;
     let other_system = |path: &Path| system_of(path).filter(|name| name != system.name());

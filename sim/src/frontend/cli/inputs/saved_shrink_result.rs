@@ -28,9 +28,12 @@ pub(crate) fn save(
         return None;
     }
     // Needless bugs are removed before the search, which then starts from a run with a different fingerprint.
-    let known = shrunk.given_fingerprint.filter(|_| shrunk.scenario.injected == failure.scenario.injected);
-    let repeated = || catch_panic(|| simulator.run(&failure.scenario, failure.seed).fingerprint).ok();
-    let path = path(arguments, known.or_else(repeated)?);
+    let has_same_bugs = shrunk.scenario.injected == failure.scenario.injected;
+    let fingerprint = match shrunk.given_fingerprint {
+        Some(fingerprint) if has_same_bugs => fingerprint,
+        _ => catch_panic(|| simulator.run(&failure.scenario, failure.seed).fingerprint).ok()?,
+    };
+    let path = path(arguments, fingerprint);
     // Errors are ignored, because the folder may be read-only. `keep` then shrinks the failure again.
     fs::create_dir_all(path.with_file_name("")).ok()?;
     OutputKind::ShrunkScenario.check(&path, arguments.target.as_slice()).ok()?;

@@ -21,6 +21,8 @@ use std::time::Duration;
 /// The exit code that a shell reports for a command that was killed by SIGPIPE.
 const BROKEN_PIPE: u8 = 141;
 
+const READ_BYTES_MAX: usize = 64 << 10;
+
 pub(super) struct UserCommand {
     script: String,
     node: NodeId,
@@ -55,7 +57,8 @@ impl UserCommand {
     fn run(&self, cluster: &mut dyn Cluster) -> Result<Exit, Error> {
         let node = self.node;
         let name = &self.node_name;
-        if !give_order(cluster, node, &Order::Command(self.script.clone())) {
+        let is_up = give_order(cluster, node, &Order::Command(self.script.clone()));
+        if !is_up {
             note(format_args!(
                 "{name} is down: the command can see its disk, but no server is running there"
             ));
@@ -66,10 +69,12 @@ impl UserCommand {
         loop {
             if let Some(result) = self.result.take() {
                 return result;
-            } else if is_interrupted() {
+            }
+            if is_interrupted() {
                 return Ok(Exit::Interrupted);
             }
             let before = cluster.time();
+            // Stop the virtual time while the command certainly waits for input.
             let has_advanced =
                 self.need.get() != InputNeed::Certain && cluster.advance_hosts().map_err(Error::Input)?;
             if self.need.get() == InputNeed::None {
@@ -80,7 +85,7 @@ impl UserCommand {
                 }
                 continue;
             }
-            // Virtual time must not race ahead while the user types.
+            // Wait about as long as the hosts have advanced, so that virtual time doesn't race ahead while the user types.
             let wait = if has_advanced { TICK.min((cluster.time() - before).into()) } else { TICK };
             if let Some(bytes) = read_input(wait) {
                 self.need.set(InputNeed::None);
@@ -95,8 +100,11 @@ impl UserCommand {
 fn read_input(wait: Duration) -> Option<Vec<u8>> {
     let stdin = io::stdin();
     let timeout = Timespec::try_from(wait).ok();
-    poll(&mut [PollFd::new(&stdin, PollFlags::IN)], timeout.as_ref()).ok().filter(|ready| 0 < *ready)?;
-    let mut bytes = vec![0; 64 << 10];
+    let ready = poll(&mut [PollFd::new(&stdin, PollFlags::IN)], timeout.as_ref()).ok()?;
+    if ready == 0 {
+        return None;
+    }
+    let mut bytes = vec![0; READ_BYTES_MAX];
     let count = rustix::io::retry_on_intr(|| rustix::io::read(&stdin, &mut bytes[..])).unwrap_or(0);
     bytes.truncate(count);
     Some(bytes)
@@ -139,7 +147,10 @@ impl Tool for UserCommand {
             Observed::Needs(need) => return self.need.set(need),
             _ => None,
         };
-        self.result.replace_with(|first| first.take().or(result));
+        let mut first_result = self.result.borrow_mut();
+        if first_result.is_none() {
+            *first_result = result;
+        }
     }
 
     fn has_left_run(&self) -> bool {

@@ -66,7 +66,9 @@ impl Export {
 
     fn create(folder: &Path, roles: NodeRoles, crashes: Vec<Target>) -> io::Result<Self> {
         let folder = std::path::absolute(folder)?;
-        folder.to_str().ok_or_else(|| io::Error::other("its path is not UTF-8"))?;
+        if folder.to_str().is_none() {
+            return Err(io::Error::other("its path is not UTF-8"));
+        }
         if folder.join(UNFINISHED).exists() {
             set_aside(&folder)?;
         }
@@ -85,8 +87,10 @@ impl Export {
         Ok(Self { folder, cores, streams, commands: RefCell::default(), error: RefCell::default() })
     }
 
-    fn keep_error(&self, result: io::Result<()>) {
-        self.error.replace_with(|first| first.take().or(result.err()));
+    fn keep_first_error(&self, result: io::Result<()>) {
+        if let Err(error) = result {
+            self.error.borrow_mut().get_or_insert(error);
+        }
     }
 
     fn write_disks(&self, cluster: &dyn Cluster) -> io::Result<()> {
@@ -122,15 +126,17 @@ impl Tool for Export {
 
     fn at_moment(&self, cluster: &mut dyn Cluster) {
         let (_, capture) = self.streams.take().expect("a run has one moment");
-        self.keep_error(capture.finish().and(self.write_disks(cluster)));
+        self.keep_first_error(capture.finish().and(self.write_disks(cluster)));
     }
 
     fn on_observed(&self, now: Time, host: HostId, observed: Observed) {
         let Some((logs, _)) = &mut *self.streams.borrow_mut() else { return };
         let folder = folder_of(&self.folder, host);
         match observed {
-            Observed::Printed(data) => self.keep_error(logs.append(folder, None, now, &data)),
-            Observed::Logged { path, data } => self.keep_error(logs.append(folder, Some(path), now, &data)),
+            Observed::Printed(data) => self.keep_first_error(logs.append(folder, None, now, &data)),
+            Observed::Logged { path, data } => {
+                self.keep_first_error(logs.append(folder, Some(path), now, &data))
+            }
             Observed::Dumped { core, program } => {
                 self.commands.borrow_mut().push(format!(
                     "gdb {} {}",
@@ -138,26 +144,30 @@ impl Tool for Export {
                     path_argument(core)
                 ));
             }
-            Observed::Error(text) => self.keep_error(Err(io::Error::other(text))),
+            Observed::Error(text) => self.keep_first_error(Err(io::Error::other(text))),
             _ => {}
         }
     }
 
     fn on_arrival(&self, now: Time, arrival: &Arrival<'_>) {
         if let Some((_, capture)) = &mut *self.streams.borrow_mut() {
-            self.keep_error(capture.add(now, arrival));
+            self.keep_first_error(capture.add(now, arrival));
         }
     }
 
     fn finish(&self, recording: &Recording) -> Result<Option<Exit>, Error> {
         if is_interrupted() {
             return Ok(Some(Exit::Interrupted));
-        } else if self.streams.borrow().is_some() {
+        }
+        let has_missed_moment = self.streams.borrow().is_some();
+        if has_missed_moment {
             return Err(Error::NotDeterministic("the repeated run ended before the requested moment".into()));
         }
         let mut history = BufWriter::new(File::create_new(self.folder.join("history.jsonl"))?);
         write_history(recording, &mut history).and_then(|()| history.flush())?;
-        self.error.take().map_or(Ok(()), Err)?;
+        if let Some(error) = self.error.take() {
+            return Err(error.into());
+        }
         fs::remove_file(self.folder.join(UNFINISHED))?;
         note(format_args!("wrote {}", path_argument(&self.folder)));
         self.commands.take().iter().for_each(|command| note(format_args!("Core:    {command}")));

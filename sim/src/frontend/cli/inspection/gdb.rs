@@ -35,7 +35,7 @@ impl Gdb {
     pub(super) fn new(command: Option<String>, target: Target) -> Result<Self, Error> {
         let no_socket =
             |error| Error::Input(format!("cannot create a socket for gdb in the temporary folder: {error}"));
-        // A process that reaches the socket can run code as this user.
+        // Keep the folder private, because a process that reaches the socket can run code as this user.
         let private = fs::Permissions::from_mode(0o700);
         let folder = tempfile::Builder::new()
             .prefix("seaworthy-")
@@ -105,8 +105,10 @@ impl Tool for Gdb {
     }
 
     fn between_events(&self, cluster: &mut dyn Cluster, event: u64, is_end: bool) {
-        let Target { node, ref node_name, start, .. } = self.halt[0].0;
-        if start < event && (is_end || !cluster.is_running(node)) && !self.is_over.replace(true) {
+        let [(Target { node, ref node_name, start, .. }, _)] = self.halt;
+        let has_lost_process = start < event && (is_end || !cluster.is_running(node));
+        if has_lost_process && !self.is_over.get() {
+            self.is_over.set(true);
             let what = if is_end { "The run ended".to_owned() } else { format!("{node_name} went down") };
             let text = format!("{what} at {} (step {}).", cluster.time().since_start(), cluster.last_step());
             give_last_host_order(cluster, node, &Order::EndDebugging(text));

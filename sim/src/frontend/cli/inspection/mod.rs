@@ -38,7 +38,7 @@ pub(super) fn prepare(arguments: &mut Arguments) -> Result<(), Error> {
             "--gdb, --exec, --shell, --export, --on and --process need a system file; to debug any other system, use --break STEP".into(),
         ));
     }
-    if let Some(step) = replay.break_at.take_if(|_| has_programs) {
+    if has_programs && let Some(step) = replay.break_at.take() {
         inspection.at = Some(Moment::Step(step.get()));
         inspection.breaks = true;
     }
@@ -53,11 +53,15 @@ pub(super) fn prepare(arguments: &mut Arguments) -> Result<(), Error> {
 /// command. `saved` is the fingerprint that the user expects.
 pub(super) fn inspect(
     arguments: &InspectionArguments,
-    (roles, nodes): (NodeRoles, u64),
+    roles: NodeRoles,
+    nodes: u64,
     saved: Option<u64>,
     run: &dyn Fn() -> Run,
 ) -> Result<ControlFlow<Exit, Run>, Error> {
-    let named = arguments.on.as_deref().map(|name| node_named(name, roles, nodes)).transpose()?;
+    let named = match &arguments.on {
+        Some(name) => Some(node_named(name, roles, nodes)?),
+        None => None,
+    };
     let (outline, report) = Outline::of(arguments.at, &roles.names_of_nodes(nodes), run);
     if is_interrupted() {
         return Ok(ControlFlow::Break(Exit::Interrupted));
@@ -72,36 +76,37 @@ pub(super) fn inspect(
     let tool: Rc<dyn Tool> = if let Some(folder) = &arguments.export {
         Rc::new(export::Export::new(folder, roles, targets::crashes(&outline, &report, event))?)
     } else if arguments.debugs() {
-        let target = targets::for_gdb(&outline, &report, (event, node), arguments)?;
+        let target = targets::for_gdb(&outline, &report, event, node, arguments)?;
         Rc::new(gdb::Gdb::new(arguments.gdb.clone(), target)?)
     } else {
         Rc::new(command::UserCommand::new(arguments, node, outline.name_of(node)))
     };
-    let again = repeat(&outline, event, Rc::clone(&tool), run);
-    if let Some(exit) = tool.finish(&again.1)? {
+    let (second_report, recording) = repeat(&outline, event, Rc::clone(&tool), run);
+    if let Some(exit) = tool.finish(&recording)? {
         return Ok(ControlFlow::Break(exit));
     }
-    if again.0.fingerprint != report.fingerprint {
+    if second_report.fingerprint != report.fingerprint {
         let cause = if arguments.debugs() { "gdb changed a process, or the" } else { "the" };
         stderr_line!(
             "{UNSURE}warning:{UNSURE:#} the run was not reproduced: {cause} system is not deterministic"
         );
     }
-    Ok(ControlFlow::Continue(again))
+    Ok(ControlFlow::Continue((second_report, recording)))
 }
 
 /// Resolves the value of `--on` to a node. The name of a role stands for the role's first node.
 fn node_named(name: &str, roles: NodeRoles, nodes: u64) -> Result<NodeId, Error> {
+    let mistake = match values::node(name) {
+        Ok(node) => return Ok(node),
+        Err(mistake) => mistake,
+    };
     let names = roles.names_of_nodes(nodes);
     let mut first_nodes = roles.with_numbers(nodes).map(|(role, numbers)| (role.name(), numbers.start));
     let by_role = first_nodes.find(|(role, _)| *role == name);
     let by_name = names.iter().map(String::as_str).zip(1..).find(|(node_name, _)| *node_name == name);
-    let found = by_role.or(by_name);
-    values::node(name).or_else(|mistake| {
-        let services =
-            if names.is_empty() { String::new() } else { format!(", or one of {}", names.join(", ")) };
-        found
-            .map(|(_, node)| NodeId::new(node))
-            .ok_or(Error::Input(format!("there is no node {name:?}: {mistake}{services}")))
-    })
+    if let Some((_, number)) = by_role.or(by_name) {
+        return Ok(NodeId::new(number));
+    }
+    let services = if names.is_empty() { String::new() } else { format!(", or one of {}", names.join(", ")) };
+    Err(Error::Input(format!("there is no node {name:?}: {mistake}{services}")))
 }

@@ -65,32 +65,39 @@ struct Observer(RefCell<Outline>);
 
 impl Outline {
     pub(super) fn of(moment: Option<Moment>, names: &[String], run: &dyn Fn() -> Run) -> (Self, RunReport) {
-        let once = || {
+        let observe_run = || {
             let outline = Self { moment, names: names.to_vec(), ..Self::default() };
             let observer = Rc::new(Observer(RefCell::new(outline)));
             let (report, _) = inspect(observer.clone(), run);
             (observer.0.take(), report)
         };
-        let first = once();
+        let (outline, report) = observe_run();
         // The simulator remembers which nodes are standbys, so it may need fewer runs the second time. Count them again.
-        if first.0.runs <= 1 { first } else { once() }
+        if outline.runs <= 1 { (outline, report) } else { observe_run() }
     }
 
+    /// The event that follows the chosen moment, or the end of the run if none was chosen.
     pub(super) fn event_of_moment(&self, report: &RunReport) -> Result<u64, Error> {
-        self.next_event.or(self.moment.is_none().then_some(self.now.event)).ok_or_else(|| {
-            Error::Input(format!(
+        match self.next_event {
+            Some(event) => Ok(event),
+            None if self.moment.is_none() => Ok(self.now.event),
+            None => Err(Error::Input(format!(
                 "the run did not stop, because it ends at {} with step {}: choose an earlier step or time",
                 report.virtual_time, report.steps
-            ))
-        })
+            ))),
+        }
     }
 
     pub(super) fn node(&self, named: Option<NodeId>, report: &RunReport) -> Result<NodeId, Error> {
         let failed_node = report.violation.as_ref().and_then(|found| found.node);
         let node = named.or(self.next_node).or(failed_node).unwrap_or(NodeId::new(1));
-        let unknown =
-            || Error::Input(format!("this run has no {node}: its last node is n{}", self.nodes.len()));
-        self.nodes.contains(&node).then_some(node).ok_or_else(unknown)
+        if !self.nodes.contains(&node) {
+            return Err(Error::Input(format!(
+                "this run has no {node}: its last node is n{}",
+                self.nodes.len()
+            )));
+        }
+        Ok(node)
     }
 
     /// What a report calls a node: the name of its service, or else `n1`.
@@ -105,7 +112,10 @@ impl Outline {
     }
 
     fn add(&mut self, node: NodeId, Activity { pid, program, thread, calls, has_bound }: Activity) {
-        if self.living.get(&(node, pid)).is_none_or(|known| self.processes[*known].program != program) {
+        let is_new =
+            self.living.get(&(node, pid)).is_none_or(|known| self.processes[*known].program != program);
+        if is_new {
+            // If the pid is already in use, its process has called `exec`.
             if let Some(replaced) = self.living.insert((node, pid), self.processes.len()) {
                 self.processes[replaced].end = Some(self.now);
             }
@@ -144,6 +154,7 @@ impl Inspector for Observer {
         outline.now.event = previous + 1;
         outline.now.at = at;
         outline.nodes = cluster.node_ids();
+        // A step is only noticed once it has happened, so it belongs to the previous event.
         outline.next_event = outline.next_event.or(match outline.moment {
             Some(Moment::Step(step)) if step <= cluster.last_step() => Some(previous),
             Some(Moment::Time(time)) if time <= at.since_start() => Some(previous + 1),

@@ -98,10 +98,11 @@ impl Inspector for Repetition {
         let event = self.event.get() + 1;
         self.event.set(event);
         self.now.set(next.unwrap_or(cluster.time()));
-        for halt in
-            self.tool.halts().iter().filter(|(target, _)| target.start < event && target.event == event)
-        {
-            give_order(cluster, halt.0.node, &order_to_halt(halt));
+        for halt @ (target, _) in self.tool.halts() {
+            // A host that hasn't started yet gets its order in `before_start`.
+            if target.start < event && target.event == event {
+                give_order(cluster, target.node, &order_to_halt(halt));
+            }
         }
         if event == self.moment {
             self.tool.at_moment(cluster);

@@ -16,6 +16,9 @@ const DYING_TIME: Span = Span::millis(100);
 /// Shells, whose exit only passes on how another program ended.
 const SHELLS: [&str; 4] = ["sh", "dash", "bash", "busybox"];
 const LISTED_MAX: usize = 12;
+/// The maximum length of a program's name in a message, in characters.
+const NAME_MAX: usize = 40;
+const NO_STEP: u64 = 0;
 
 /// A process, and when it halts.
 pub(super) struct Target {
@@ -25,7 +28,7 @@ pub(super) struct Target {
     pub(super) start: u64,
     /// The host receives its order before this event, or when it starts if that is no earlier.
     pub(super) event: u64,
-    /// The step in which the process ends, or else the next one in which it runs. This is 0 if it does neither.
+    /// The step in which the process ends, or else the next one in which it runs. This is [`NO_STEP`] if it does neither.
     pub(super) step: u64,
     pub(super) pid: i32,
     program: String,
@@ -42,7 +45,8 @@ impl Target {
     fn new(
         outline: &Outline,
         process: &Process,
-        (event, step): (u64, u64),
+        event: u64,
+        step: u64,
         trigger: Trigger,
         when: &str,
     ) -> Self {
@@ -54,11 +58,11 @@ impl Target {
 
     fn at_end(outline: &Outline, process: &Process) -> Option<Self> {
         let end = process.end?;
-        let first =
+        let first_dying_step =
             process.steps.iter().map(|(point, _)| *point).find(|point| end.at <= point.at + DYING_TIME);
         let trigger = if process.has_crashed { Trigger::End } else { Trigger::Panic };
         let when = format!("right before the process ends, in step {} at {}", end.step, end.at.since_start());
-        Some(Self::new(outline, process, (first.unwrap_or(end).event, end.step), trigger, &when))
+        Some(Self::new(outline, process, first_dying_step.unwrap_or(end).event, end.step, trigger, &when))
     }
 
     fn at_event(outline: &Outline, process: &Process, event: u64) -> Self {
@@ -66,12 +70,13 @@ impl Target {
             Some((next, thread)) => {
                 let when =
                     format!("before step {}, which {} takes", next.step, outline.name_of(process.node));
-                Self::new(outline, process, (event, next.step), Trigger::Now(*thread), &when)
+                Self::new(outline, process, event, next.step, Trigger::Now(*thread), &when)
             }
             None => Self::new(
                 outline,
                 process,
-                (event, 0),
+                event,
+                NO_STEP,
                 Trigger::Now(process.pid),
                 "after the last step that the process completes",
             ),
@@ -93,7 +98,8 @@ pub(super) fn crashes(outline: &Outline, report: &RunReport, event: u64) -> Vec<
 pub(super) fn for_gdb(
     outline: &Outline,
     report: &RunReport,
-    (event, node): (u64, NodeId),
+    event: u64,
+    node: NodeId,
     arguments: &InspectionArguments,
 ) -> Result<Target, Error> {
     let named = arguments.process.as_deref();
@@ -101,14 +107,19 @@ pub(super) fn for_gdb(
         process.node == node
             && named.is_none_or(|word| word == name(process) || word == process.pid.to_string())
     };
-    let at_end =
-        |process: Option<&Process>| Target::at_end(outline, process.filter(|_| arguments.at.is_none())?);
-    if let Some(target) = at_end(failed_process(outline, report).filter(is_named)) {
+    let may_halt_at_end = arguments.at.is_none();
+    if may_halt_at_end
+        && let Some(failed) = failed_process(outline, report).filter(is_named)
+        && let Some(target) = Target::at_end(outline, failed)
+    {
         return Ok(target);
     }
-    let remaining =
-        outline.processes.iter().filter(|it| it.node == node && it.end.is_none_or(|end| event <= end.event));
+    let remaining = outline
+        .processes
+        .iter()
+        .filter(|process| process.node == node && process.end.is_none_or(|end| event <= end.event));
     let servers = server_programs(outline, node);
+    // The process with the lowest rank is chosen.
     let rank = |process: &&Process| {
         let next = process.steps.iter().find(|(point, _)| event <= point.event);
         let next_step = next.map_or(u64::MAX, |(point, _)| point.step);
@@ -116,21 +127,35 @@ pub(super) fn for_gdb(
         (!is_server, process.start, is_shell(process), next_step, std::cmp::Reverse(process.calls))
     };
     let Some(chosen) = remaining.clone().filter(is_named).min_by_key(rank) else {
-        return at_end(outline.processes.iter().filter(is_named).rfind(|it| it.has_crashed)).ok_or_else(|| {
-            let node = outline.name_of(node);
-            Error::Input(match (named, list(remaining)) {
-                (Some(word), Some(all)) => format!("{node} has no process {word:?} at or after that moment; its processes are {all}"),
-                _ => format!("the run did not stop, because {node} runs no process at or after that moment: choose an \
-                              earlier moment with --at"),
-            })
-        });
+        // No such process is left, so fall back to the last one that crashed.
+        if may_halt_at_end
+            && let Some(crashed) = outline.processes.iter().filter(is_named).rfind(|it| it.has_crashed)
+            && let Some(target) = Target::at_end(outline, crashed)
+        {
+            return Ok(target);
+        }
+        return Err(no_process(&outline.name_of(node), named, list(remaining)));
     };
     let mut target = Target::at_event(outline, chosen, event);
-    let others = remaining.filter(|it| it.start == chosen.start && it.pid != chosen.pid && !is_shell(it));
+    let others =
+        remaining.filter(|other| other.start == chosen.start && other.pid != chosen.pid && !is_shell(other));
     if let Some(others) = list(others) {
         target.text += &format!("\nUse --process to choose another one: {others}.");
     }
     Ok(target)
+}
+
+/// The error for a node without a process for gdb. `remaining` lists the processes that it has instead of the `named` one.
+fn no_process(node: &str, named: Option<&str>, remaining: Option<String>) -> Error {
+    Error::Input(match (named, remaining) {
+        (Some(word), Some(all)) => {
+            format!("{node} has no process {word:?} at or after that moment; its processes are {all}")
+        }
+        _ => format!(
+            "the run did not stop, because {node} runs no process at or after that moment: choose an \
+             earlier moment with --at"
+        ),
+    })
 }
 
 /// The process whose exit made the run fail.
@@ -140,26 +165,28 @@ fn failed_process<'a>(outline: &'a Outline, report: &RunReport) -> Option<&'a Pr
     }
     let node = report.violation.as_ref().filter(|found| found.property == Property::NoPanic)?.node?;
     let servers = server_programs(outline, node);
-    let start = outline.processes.iter().rfind(|it| it.node == node)?.start;
-    let is_late =
-        |it: &&Process| it.end.is_some_and(|end| Time::ZERO + report.virtual_time <= end.at + DYING_TIME);
-    let ended =
-        outline.processes.iter().filter(|it| (it.node, it.start) == (node, start) && it.code.is_some());
-    ended.filter(is_late).max_by_key(|it| {
-        (
-            it.has_crashed,
-            it.code != Some(0),
-            !is_shell(it),
-            servers.contains(&*it.program),
-            it.end.map(|end| end.step),
-        )
+    let last_start = outline.processes.iter().rfind(|it| it.node == node)?.start;
+    let end_of_run = Time::ZERO + report.virtual_time;
+    let has_just_exited = |process: &&Process| {
+        let is_of_last_start = process.node == node && process.start == last_start;
+        is_of_last_start
+            && process.code.is_some()
+            && process.end.is_some_and(|end| end_of_run <= end.at + DYING_TIME)
+    };
+    // Several processes may end together. Blame the one with the strongest signs of being the cause.
+    outline.processes.iter().filter(has_just_exited).max_by_key(|process| {
+        let has_failed = process.code != Some(0);
+        let is_server = servers.contains(&*process.program);
+        (process.has_crashed, has_failed, !is_shell(process), is_server, process.end.map(|end| end.step))
     })
 }
 
 /// The node's programs that bind a socket, or else the one that runs longest. The others only prepare the node.
 fn server_programs(outline: &Outline, node: NodeId) -> BTreeSet<&str> {
     let all = outline.processes.iter().filter(|it| it.node == node);
-    let longest = all.clone().max_by_key(|it| (it.has_bound, it.has_crashed, !is_shell(it), it.steps.len()));
+    let longest = all.clone().max_by_key(|process| {
+        (process.has_bound, process.has_crashed, !is_shell(process), process.steps.len())
+    });
     all.filter(|it| it.has_bound).chain(longest).map(|it| &*it.program).collect()
 }
 
@@ -172,7 +199,7 @@ fn is_shell(process: &Process) -> bool {
 }
 
 fn label(process: &Process) -> String {
-    format!("{} ({})", process.pid, printable(name(process), 40))
+    format!("{} ({})", process.pid, printable(name(process), NAME_MAX))
 }
 
 /// Lists the first few processes for a message. Returns `None` if there are none.

@@ -72,7 +72,8 @@ impl Reporter for Human {
                 Layout::INDENTED.print(output, &features)?;
             }
             let is_explained = (has_failed || report.violation.is_some()) && !how.is_traced;
-            if let Some(recording) = run.recording.as_ref().filter(|_| is_explained)
+            if is_explained
+                && let Some(recording) = &run.recording
                 && let Some(explained) = run.explained()
             {
                 print_explanation(output, Some(source), explained, recording)?;

@@ -76,9 +76,9 @@ impl CrashReport {
     /// all memory.
     pub(super) fn stopped(mut self, signal: i32, runs: &[NotedRun<'_>]) -> io::Result<()> {
         for run in runs {
-            let run =
+            let failure =
                 self.failure_of(run, format!("the run has no verdict ({})", ExitStatus::from_raw(signal)));
-            self.print(&format!("{UNSURE}INTERRUPTED{UNSURE:#}"), &run, &run.cause.detail())?;
+            self.print(&format!("{UNSURE}INTERRUPTED{UNSURE:#}"), &failure, &failure.cause.detail())?;
         }
         self.finish()
     }

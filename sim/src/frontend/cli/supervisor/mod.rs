@@ -5,6 +5,7 @@ mod worker;
 mod crash_report;
 
 use super::arguments::{Arguments, Command, Format};
+use super::terminal::interrupt::SIGNAL_EXIT_BASE;
 use super::{Error, Exit, report_error};
 use crash_report::CrashReport;
 use seaworthy_search::files::unfinished_prefix;
@@ -25,11 +26,14 @@ const SINGLE_PROCESS: &str = "SEAWORTHY_SINGLE_PROCESS";
 /// Starts a worker and supervises it. This only returns in the process that should carry out the command. The
 /// supervisor exits instead, so that the rest of the user's `main` runs only once.
 pub(super) fn continue_in_worker(simulator: &Simulator, arguments: &Arguments) -> Result<(), Error> {
-    // Our own Raft has no unsafe code, and the system of `--system` has its own process.
+    // Only a user's linked system needs a worker. Our own Raft has no unsafe code, and the system of `--system` has its own process.
     let is_needed = simulator.system().program.is_none()
         && env::var_os(SINGLE_PROCESS).is_none()
         && arguments.system.system.is_none();
-    let Some((out, format)) = destination(&arguments.command).filter(|_| is_needed) else { return Ok(()) };
+    if !is_needed {
+        return Ok(());
+    }
+    let Some((out, format)) = destination(&arguments.command) else { return Ok(()) };
     if let Some(folder) = worker::begin() {
         let Some(run) = worker::only_run(&folder) else { return Ok(()) };
         repeat(simulator, run, &out)?;
@@ -40,12 +44,12 @@ pub(super) fn continue_in_worker(simulator: &Simulator, arguments: &Arguments) -
         return Ok(());
     }
     let mut workers = Workers::default();
-    // Without a temporary folder or a second process, the command still works.
+    // If there is no temporary folder or no second process, carry out the command here.
     let Ok(ended) = workers.run(None) else { return Ok(()) };
     remove_unfinished_folders(&out, ended.id);
     let code = match ended.status.code() {
         Some(code) if ended.unfinished.is_empty() => Ok(code),
-        _ => report(ended, &mut workers, CrashReport::new(out, format)),
+        _ => report_unfinished(ended, &mut workers, CrashReport::new(out, format)),
     };
     process::exit(code.unwrap_or_else(|error| report_error(&error.into()).code().into()))
 }
@@ -80,12 +84,12 @@ fn repeat(simulator: &Simulator, run: NotedRun<'_>, out: &Path) -> Result<(), Er
 
 /// Reports a worker that did not finish, and returns the exit code. If several runs were in progress, each is repeated
 /// alone to find the one that crashes.
-fn report(ended: EndedWorker, workers: &mut Workers, mut report: CrashReport) -> io::Result<i32> {
+fn report_unfinished(ended: EndedWorker, workers: &mut Workers, mut report: CrashReport) -> io::Result<i32> {
     let EndedWorker { status, unfinished, failures, .. } = ended;
     report.failures(failures)?;
     if let Some(signal) = workers.interruption.or(outside_signal(status)) {
         report.stopped(signal, &unfinished)?;
-        return Ok(128 + signal);
+        return Ok(SIGNAL_EXIT_BASE + signal);
     }
     let mut crashes = Vec::new();
     for run in &unfinished {
@@ -97,15 +101,20 @@ fn report(ended: EndedWorker, workers: &mut Workers, mut report: CrashReport) ->
             report.failures(alone.failures)?;
             let has_crashed = !alone.unfinished.is_empty()
                 && workers.interruption.or(outside_signal(alone.status)).is_none();
-            crashes.extend(has_crashed.then_some((run, alone.status)));
+            if has_crashed {
+                crashes.push((run, alone.status));
+            }
         }
     }
     if crashes.is_empty() {
         report.crash_without_run(status, &unfinished)?;
     }
-    crashes.into_iter().try_for_each(|(run, status)| report.crash(status, run))?;
+    for (run, status) in crashes {
+        report.crash(status, run)?;
+    }
     report.finish()?;
-    Ok(if unfinished.is_empty() { Exit::Internal } else { Exit::Failed }.code().into())
+    let exit = if unfinished.is_empty() { Exit::Internal } else { Exit::Failed };
+    Ok(exit.code().into())
 }
 
 /// The signal that ended a process, unless it is one that the process's own code raises. A signal from a user, a

@@ -72,10 +72,14 @@ impl Workers {
         loop {
             let signal = self.received.swap(0, Ordering::SeqCst) as i32;
             if signal != 0 {
-                let passed = match (signal, self.interruption.replace(signal)) {
-                    (SIGTERM, _) => Signal::TERM,
-                    (_, Some(_)) if SAME_INTERRUPT <= since_interrupted => Signal::KILL,
-                    _ => Signal::INT,
+                let is_second_interrupt = self.interruption.is_some() && SAME_INTERRUPT <= since_interrupted;
+                self.interruption = Some(signal);
+                let passed = if signal == SIGTERM {
+                    Signal::TERM
+                } else if is_second_interrupt {
+                    Signal::KILL
+                } else {
+                    Signal::INT
                 };
                 // The worker may have ended just now.
                 let _ = kill_process(Pid::from_child(child), passed);
@@ -101,7 +105,10 @@ fn prefix(supervisor: u32) -> String {
 pub(super) fn begin() -> Option<PathBuf> {
     let folder = PathBuf::from(env::var_os(JOURNAL)?);
     let supervisor = parent_id();
-    folder.file_name()?.to_str()?.strip_prefix(&prefix(supervisor))?;
+    let is_child_of_supervisor = folder.file_name()?.to_str()?.starts_with(&prefix(supervisor));
+    if !is_child_of_supervisor {
+        return None;
+    }
     journal::open(&folder);
     HAS_SUPERVISOR.store(true, Ordering::SeqCst);
     let abandoned = folder.clone();

@@ -22,6 +22,9 @@ const GRACE_TIME: Duration = Duration::from_secs(20);
 /// For this long after the first SIGINT, another one counts as a duplicate.
 pub(crate) const SAME_INTERRUPT: Duration = Duration::from_secs(1);
 
+/// A shell reports the exit code of a process that a signal has ended as this number plus the signal's.
+pub(crate) const SIGNAL_EXIT_BASE: i32 = 128;
+
 /// How often the signal flags are polled.
 pub(crate) const TICK: Duration = Duration::from_millis(100);
 
@@ -58,11 +61,13 @@ pub(crate) fn watch_and_end_long_runs() -> &'static AtomicBool {
 #[cfg(unix)]
 pub(crate) fn leave_to_child<T>(wait: impl FnOnce() -> io::Result<T>) -> io::Result<T> {
     let has_ended = Arc::new(AtomicBool::new(false));
+    // If we have no handler of our own, Ctrl-C must end the process again once the child has ended.
     if !INSTALLED.is_completed() {
         flag::register_conditional_default(SIGINT, Arc::clone(&has_ended))?;
     }
     IS_LEFT_TO_CHILD.store(true, Ordering::SeqCst);
     let result = wait();
+    // Forget any Ctrl-C that was meant for the child, but not a SIGTERM.
     INTERRUPTED.store(is_terminated(), Ordering::SeqCst);
     IS_LEFT_TO_CHILD.store(false, Ordering::SeqCst);
     has_ended.store(true, Ordering::SeqCst);
@@ -87,15 +92,19 @@ pub(crate) fn is_terminated() -> bool {
     TERMINATED.load(Ordering::SeqCst)
 }
 
-/// The exit code of an interrupted command: 128 plus the number of the signal, as a shell reports it.
+/// The exit code of an interrupted command.
 pub(crate) fn exit_code() -> u8 {
     let signal = if is_terminated() { SIGTERM } else { SIGINT };
-    128 + signal as u8
+    (SIGNAL_EXIT_BASE + signal) as u8
 }
 
 fn install() -> io::Result<()> {
     if !HAS_SUPERVISOR.load(Ordering::SeqCst) {
-        flag::register_conditional_shutdown(SIGINT, 128 + SIGINT, Arc::clone(&IS_NEXT_INTERRUPT_NEW))?;
+        flag::register_conditional_shutdown(
+            SIGINT,
+            SIGNAL_EXIT_BASE + SIGINT,
+            Arc::clone(&IS_NEXT_INTERRUPT_NEW),
+        )?;
     }
     flag::register(SIGINT, Arc::clone(&INTERRUPTED))?;
     thread::Builder::new().spawn(watch_deadlines)?;

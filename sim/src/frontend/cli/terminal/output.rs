@@ -72,7 +72,7 @@ impl Output {
         let Some(stream) = &mut self.stream else { return Ok(()) };
         match write(stream) {
             Err(error) if error.kind() == io::ErrorKind::BrokenPipe => {
-                // Dropping the writer would write its buffer once more.
+                // Take the writer apart, because dropping it whole would write its buffer once more.
                 if let Some(stream) = self.stream.take() {
                     drop(stream.into_parts());
                 }

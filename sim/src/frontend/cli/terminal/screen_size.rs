@@ -15,10 +15,8 @@ pub(crate) fn rows_of(text: &str) -> usize {
 /// Shortens a line to at most `columns`. A longer line loses its styles and its middle, because both ends of an error matter.
 pub(crate) fn clipped(line: &str, columns: usize) -> String {
     let text = plain(line).replace('\n', " ");
-    if width(&text) <= columns && !line.contains('\n') {
-        return line.to_owned();
-    } else if width(&text) <= columns {
-        return text;
+    if width(&text) <= columns {
+        return if line.contains('\n') { text } else { line.to_owned() };
     }
     let available = columns.saturating_sub(width(OMISSION));
     let end_columns = available * 2 / 5;

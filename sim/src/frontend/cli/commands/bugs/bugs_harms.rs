@@ -34,7 +34,7 @@ pub(super) fn follow_all(
     let limit = Duration::from(arguments.time_limit.unwrap_or(DEFAULT_TIME_LIMIT));
     // We can't measure another process's CPU time while it runs, so such a system is limited in real time.
     let is_linked = simulator.system().declaration.is_linked;
-    let stopwatch = || {
+    let start_stopwatch = || {
         let cpu = ProcessTime::now();
         let real = Instant::now();
         move || if is_linked { cpu.elapsed() } else { real.elapsed() }
@@ -42,8 +42,9 @@ pub(super) fn follow_all(
     let mut bugs = Vec::new();
     let mut not_found = Vec::new();
     for search in searches {
-        let time = stopwatch();
-        let first = search.run_while(seeds.clone(), interrupt, &mut |_| time() < limit);
+        // Find the first run that breaks a rule.
+        let elapsed = start_stopwatch();
+        let first = search.run_while(seeds.clone(), interrupt, &mut |_| elapsed() < limit);
         let SearchEnd::Violation { seed, .. } = first.end else {
             if interrupt.load(Ordering::Relaxed) {
                 break;
@@ -53,19 +54,23 @@ pub(super) fn follow_all(
         };
         let scenario = search.scenario_of(&first.found_in, seed);
         let Ok(harm_search) = HarmSearch::new(simulator, &scenario, seed) else { continue };
-        let time = stopwatch();
-        let should_continue = &mut |_| time() < limit && !interrupt.load(Ordering::Relaxed);
+
+        // The first way: continue that run until it shows a harm.
+        let elapsed = start_stopwatch();
+        let should_continue = &mut |_| elapsed() < limit && !interrupt.load(Ordering::Relaxed);
         let followed = harm_search.run(threads(arguments.jobs), should_continue);
-        let followed = attempt(followed.harm.map(|(_, harm)| harm), followed.runs, time());
-        let time = stopwatch();
+        let followed = attempt(followed.harm.map(|(_, harm)| harm), followed.runs, elapsed());
+
+        // The second way: sweep from scratch, and check only for harms.
+        let elapsed = start_stopwatch();
         let harms_only_search = BugSearch::at_random(&simulator.clone().harms_only(), search.bug());
-        let swept = harms_only_search.run_while(seeds.clone(), interrupt, &mut |_| time() < limit);
-        let time = time();
+        let swept = harms_only_search.run_while(seeds.clone(), interrupt, &mut |_| elapsed() < limit);
+        let sweep_time = elapsed();
         let harm = match swept.end {
             SearchEnd::Violation { found, .. } => Some(found),
             _ => None,
         };
-        let swept = attempt(harm, swept.runs, time);
+        let swept = attempt(harm, swept.runs, sweep_time);
         if interrupt.load(Ordering::Relaxed) {
             break;
         }
@@ -97,8 +102,8 @@ pub(super) fn follow_all(
     Ok(if interrupted { Exit::Interrupted } else { Exit::Ok })
 }
 
-fn attempt(harm: Option<FoundViolation>, runs: u64, time: Duration) -> HarmAttempt {
-    HarmAttempt { harm: harm.map(|harm| harm.rule()), runs, seconds: time.as_secs_f64() }
+fn attempt(harm: Option<FoundViolation>, runs: u64, elapsed: Duration) -> HarmAttempt {
+    HarmAttempt { harm: harm.map(|harm| harm.rule()), runs, seconds: elapsed.as_secs_f64() }
 }
 
 fn text(HarmAttempt { harm, runs, seconds }: &HarmAttempt) -> String {

@@ -8,7 +8,7 @@ mod bugs_harms;
 use crate::frontend::cli::arguments::{BugsArguments, HumanOrJson};
 use crate::frontend::cli::commands::bugs::parallel_bug_searches::{SearchWatch, search_all};
 use crate::frontend::cli::formats::failure::{advise, save};
-use crate::frontend::cli::formats::human_output::counted;
+use crate::frontend::cli::formats::human_output::{counted, short_duration};
 use crate::frontend::cli::formats::json_output;
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::terminal::output::{BAD, FAINT, GOOD, Style, UNSURE, is_quiet, stderr_line};
@@ -47,7 +47,7 @@ pub(crate) fn bugs(
     let searches =
         all_named(simulator, &arguments.names)?.iter().map(search).collect::<Result<Vec<_>, _>>()?;
     let default_seeds = if arguments.time_limit.is_some() { SEEDS_WITH_TIME_LIMIT } else { SEEDS };
-    let ranges = ranges(arguments.seeds.as_ref().unwrap_or(&default_seeds), arguments.searches)?;
+    let ranges = consecutive_ranges(arguments.seeds.as_ref().unwrap_or(&default_seeds), arguments.searches)?;
     if ranges.iter().all(Range::is_empty) {
         stderr_line!("{UNSURE}nothing was run{UNSURE:#}: the range of seeds is empty");
         return Ok(Exit::NothingRan);
@@ -69,7 +69,7 @@ pub(crate) fn bugs(
     let jobs = threads(arguments.jobs);
     let time = search_all(&searches, &ranges, jobs, interrupt, &run, &mut |search, results| {
         report.add(BugResult::new(search, results));
-        failed(&report)
+        count_failures(&report)
     });
     if simulator.system().saves_found_bugs {
         for (search, bug) in searches.iter().zip(&report.bugs) {
@@ -110,9 +110,14 @@ fn search_for(
     })
 }
 
-/// Number of bugs that were not found, or found by the wrong checker.
-fn failed(report: &BugsReport) -> u64 {
-    report.bugs.iter().filter(|bug| bug.verdict > BugVerdict::Interrupted).count() as u64
+/// Whether the result for this bug makes the command fail.
+fn is_failure(bug: &BugResult) -> bool {
+    BugVerdict::Interrupted < bug.verdict
+}
+
+/// The number of bugs that were missed, were found by the wrong checker, or made the simulator panic.
+fn count_failures(report: &BugsReport) -> u64 {
+    report.bugs.iter().filter(|bug| is_failure(bug)).count() as u64
 }
 
 /// The bugs with these names, or all bugs if there are no names. The list is leaked, because results refer to it.
@@ -156,7 +161,7 @@ fn save_found(
 }
 
 /// Returns `count` consecutive ranges of the same length, starting with `first`.
-fn ranges(first: &Range<u64>, count: NonZeroUsize) -> Result<Vec<Range<u64>>, Error> {
+fn consecutive_ranges(first: &Range<u64>, count: NonZeroUsize) -> Result<Vec<Range<u64>>, Error> {
     let length = first.end - first.start;
     let range = |position: usize| {
         let start = length.checked_mul(position as u64)?.checked_add(first.start)?;
@@ -175,7 +180,7 @@ fn print(report: &BugsReport, time: Duration, describe: bool, output: &mut Outpu
         output.line(table(report))?;
         output.line("")?;
     }
-    for bug in report.bugs.iter().filter(|bug| bug.verdict > BugVerdict::Interrupted) {
+    for bug in report.bugs.iter().filter(|bug| is_failure(bug)) {
         output.line(failure_line(bug))?;
     }
     summary(report, time).into_iter().try_for_each(|line| output.line(line))
@@ -221,13 +226,17 @@ fn expected_checks(bug: &BugResult) -> String {
 
 /// The table, with one line per bug.
 fn table(report: &BugsReport) -> String {
+    const LEFT_ALIGNED_COLUMNS: usize = 2;
     let mut table = Table::new();
     table.load_style(NOTHING);
     let mut header = vec!["bug", "found by", "first", "median", "worst", "step", "cpu", "first in"];
-    header.extend(report.shrunk.iter().flat_map(|_| bugs_shrink::COLUMNS));
+    if report.shrunk.is_some() {
+        header.extend(bugs_shrink::COLUMNS);
+    }
     table.set_header(header);
     for bug in &report.bugs {
-        let name = if bug.searched_in == SWARM { bug.bug.to_owned() } else { format!("{} *", bug.bug) };
+        let is_searched_at_random = bug.searched_in == SWARM;
+        let name = if is_searched_at_random { bug.bug.to_owned() } else { format!("{} *", bug.bug) };
         let found_by = match (bug.verdict, bug.found_by.first()) {
             (BugVerdict::Found | BugVerdict::Misattributed, Some(property)) => property.to_string(),
             (BugVerdict::Found | BugVerdict::Misattributed, None) => SECOND_RUN.to_owned(),
@@ -239,17 +248,20 @@ fn table(report: &BugsReport) -> String {
         let cpu = bug.cpu_seconds.median.map_or_else(|| "-".to_owned(), |cpu| format!("{cpu:.1}s"));
         let first = number(bug.first_seed);
         let step = number(bug.step);
-        let kind =
-            bug.first_source.clone().filter(|_| bug.searched_in == SWARM).unwrap_or_else(|| "-".to_owned());
-        let mut row = vec![name, found_by, first, number(median), number(worst), step, cpu, kind];
-        row.extend(report.shrunk.iter().flat_map(|_| bugs_shrink::cells(bug)));
+        let first_in = match &bug.first_source {
+            Some(generator) if is_searched_at_random => generator.clone(),
+            _ => "-".to_owned(),
+        };
+        let mut row = vec![name, found_by, first, number(median), number(worst), step, cpu, first_in];
+        if report.shrunk.is_some() {
+            row.extend(bugs_shrink::cells(bug));
+        }
         table.add_row(row);
     }
     for (position, column) in table.column_iter_mut().enumerate() {
-        if position < 2 {
-            column.set_padding((0, 1));
-        } else {
-            column.set_padding((0, 1)).set_cell_alignment(CellAlignment::Right);
+        column.set_padding((0, 1));
+        if LEFT_ALIGNED_COLUMNS <= position {
+            column.set_cell_alignment(CellAlignment::Right);
         }
     }
     table.trim_fmt()
@@ -282,28 +294,26 @@ fn summary(report: &BugsReport, time: Duration) -> Vec<String> {
     }
     if swarm.bugs > 1 {
         let has_seed_limit = report.seeds != SEEDS_WITH_TIME_LIMIT.end;
-        let seeds = has_seed_limit.then(|| format!(" of {}", counted(report.seeds, "seed")));
+        let seeds =
+            if has_seed_limit { format!(" of {}", counted(report.seeds, "seed")) } else { String::new() };
         lines.push(format!(
             "random scenarios: {} of {} bugs found, {} within 20 runs ({}{} each); median {}, worst {}",
             swarm.found,
             swarm.bugs,
             swarm.within_20,
             counted(report.bases.len() as u64, "search"),
-            seeds.unwrap_or_default(),
+            seeds,
             number(swarm.median),
             number(swarm.worst)
         ));
     }
     lines.extend(report.shrunk.as_ref().map(bugs_shrink::summary));
-    let (style, word): (Style, String) = match (failed(report), report.interrupted) {
+    let (style, word): (Style, String) = match (count_failures(report), report.interrupted) {
         (0, false) => (GOOD, "ok".to_owned()),
         (0, true) => (UNSURE, "INTERRUPTED".to_owned()),
         (bad, _) => (BAD, format!("{bad} FAILED")),
     };
     let bugs = counted(report.bugs.len() as u64, "bug");
-    lines.push(format!(
-        "{style}{word}{style:#}: {bugs} tested in {}",
-        crate::frontend::cli::formats::human_output::short_duration(time)
-    ));
+    lines.push(format!("{style}{word}{style:#}: {bugs} tested in {}", short_duration(time)));
     lines
 }

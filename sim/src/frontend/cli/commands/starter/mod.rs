@@ -11,6 +11,7 @@ use place::Place;
 use seaworthy_engine::base::text::safe_text::{Shell, path_argument};
 use seaworthy_search::files::create_folder;
 use std::fs;
+use std::path::Path;
 
 /// Creates the project in a new folder, and names it after the folder.
 pub(crate) fn create(arguments: &NewArguments, output: &mut Output) -> Result<Exit, Error> {
@@ -33,16 +34,12 @@ pub(crate) fn create(arguments: &NewArguments, output: &mut Output) -> Result<Ex
     };
     let shown = path_argument(folder);
     let is_crate = starter.is_none() && !arguments.program;
-    let is_valid_name = |name: &&str| {
-        name.starts_with(|c: char| c.is_ascii_alphabetic())
-            && name.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c))
-    };
-    let name = folder.file_name().and_then(|name| name.to_str()).filter(is_valid_name).ok_or_else(|| {
+    let Some(name) = project_name(folder) else {
         let project = if is_crate { "crate" } else { "project" };
-        Error::Input(format!(
+        return Err(Error::Input(format!(
             "{shown} is not a valid {project} name: start with a letter, and use only letters, digits and dashes, such as my-protocol"
-        ))
-    })?;
+        )));
+    };
     if folder.symlink_metadata().is_ok() {
         return Err(Error::Input(format!("{shown} already exists, and was not changed")));
     }
@@ -77,6 +74,14 @@ pub(crate) fn create(arguments: &NewArguments, output: &mut Output) -> Result<Ex
     Ok(Exit::Ok)
 }
 
+/// The folder's name, if it is valid for a project.
+fn project_name(folder: &Path) -> Option<&str> {
+    let name = folder.file_name()?.to_str()?;
+    let is_valid = name.starts_with(|c: char| c.is_ascii_alphabetic())
+        && name.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c));
+    is_valid.then_some(name)
+}
+
 /// Says where the bug is, and which commands find it.
 fn print_next_steps(
     arguments: &NewArguments,
@@ -88,23 +93,29 @@ fn print_next_steps(
     let starter = SdkStarter::of(arguments.language.unwrap_or_default());
     let enter = Shell::NATIVE.change_folder(&folder.to_string_lossy());
     let in_folder = |commands: &[&str]| Shell::NATIVE.sequence(&[&[&*enter], commands].concat());
-    let program_commands =
-        arguments.program.then_some(&["seaworthy process check", "seaworthy sweep --max-failures 1"][..]);
-    if let Some(test_commands) = program_commands.or(starter.map(|starter| starter.test_commands)) {
-        let (node, _) =
+    let test_commands: Option<&[&str]> = if arguments.program {
+        Some(&["seaworthy process check", "seaworthy sweep --max-failures 1"])
+    } else {
+        starter.map(|starter| starter.test_commands)
+    };
+    if let Some(test_commands) = test_commands {
+        let (buggy_file, _) =
             files.iter().find(|(_, text)| text.contains("The bug:")).expect("a starter has a bug");
-        output.line(format_args!("wrote {shown}; its protocol in {node} has a bug. To find it:"))?;
+        output.line(format_args!("wrote {shown}; its protocol in {buggy_file} has a bug. To find it:"))?;
         output.line(in_folder(test_commands))?;
     } else {
-        let node = match arguments.kind.unwrap_or_default() {
+        let buggy_file = match arguments.kind.unwrap_or_default() {
             _ if arguments.server => "src/store.rs",
             Kind::Raft => "src/raft.rs",
             Kind::Linearizable | Kind::Convergent => "src/lib.rs",
         };
         let means = if cfg!(unix) { " with a sweep or the fuzzer" } else { "" };
-        output.line(format_args!("wrote {shown}; its protocol in {node} has a bug. To find it{means}:"))?;
+        output.line(format_args!(
+            "wrote {shown}; its protocol in {buggy_file} has a bug. To find it{means}:"
+        ))?;
         output.line(in_folder(&["cargo run -- sweep --max-failures 1"]))?;
-        // libFuzzer has not been tried on Windows, where it probably does not link without a sanitizer.
+        // Suggest the fuzzer only on Unix. libFuzzer has not been tried on Windows, where it probably
+        // does not link without a sanitizer.
         if cfg!(unix) {
             output.line(in_folder(&["cargo fuzz run --sanitizer none message_orders"]))?;
         }
@@ -142,13 +153,14 @@ impl SdkStarter {
                 "{name} is reserved by the SDK: choose another name, such as my-protocol"
             )));
         }
-        let place = |(path, text): &(&str, &str)| {
+        // Files outside `starter/` are the SDK itself. The starters of other kinds are left out.
+        let in_project = |(path, text): &(&str, &str)| {
             let Some(path) = path.strip_prefix("starter/") else {
                 return Some((format!("{}{path}", self.sdk_folder), (*text).to_owned()));
             };
             let path = path.strip_prefix("common/").or_else(|| path.strip_prefix(kind_folder))?;
             Some((path.replace("gitignore", ".gitignore"), text.replace("my-protocol", name)))
         };
-        Ok(self.sdk.iter().filter_map(place).collect())
+        Ok(self.sdk.iter().filter_map(in_project).collect())
     }
 }

@@ -39,37 +39,15 @@ pub(super) fn files(
     place: Place,
 ) -> Result<Vec<(String, String)>, Error> {
     let Layout { manifest, config, origin, fuzzer_origin } = Layout::at(place);
-    // In a clone, the two crates are in neighboring folders.
-    let shared_prefix = origin.strip_suffix("sim\"").filter(|_| origin.starts_with("path"));
-    let tokio = shared_prefix.map_or(origin.to_owned(), |start| format!("{start}tokio\""));
+    // In a clone, the folder of `seaworthy-tokio` is next to that of `seaworthy-sim`.
+    let tokio = match origin.strip_suffix("sim\"") {
+        Some(start) if origin.starts_with("path") => format!("{start}tokio\""),
+        _ => origin.to_owned(),
+    };
     let server_dependencies =
         format!("\nseaworthy-tokio = {{ {tokio}, features = [\"axum\", \"hyper\"] }}{SERVER_LIBRARIES}");
-    let (system, protocol, test, dependencies) = match kind {
-        _ if is_server => (
-            "\"axum-store\"",
-            included!("tokio/starter/lib.rs"),
-            template!("server.rs"),
-            &*server_dependencies,
-        ),
-        Kind::Linearizable => (
-            "\"primary-backup\"",
-            included!("examples/src/primary_backup.rs"),
-            template!("simulation.rs"),
-            "",
-        ),
-        Kind::Raft => (
-            "\"small-raft\"",
-            included!("examples/src/raft_starter/mod.rs"),
-            template!("raft/simulation.rs"),
-            "",
-        ),
-        Kind::Convergent => (
-            "\"gossip-counter\"",
-            included!("examples/src/gossip_counter.rs"),
-            template!("convergence.rs"),
-            DERIVES,
-        ),
-    };
+    let Example { quoted_name, protocol, test, dependencies } =
+        if is_server { Example::server(&server_dependencies) } else { Example::of(kind) };
     let module = name.replace('-', "_");
     if is_reserved(&module, dependencies, place) {
         return Err(Error::Input(format!(
@@ -95,7 +73,7 @@ pub(super) fn files(
         ("SHARED", if is_server { "shared-build" } else { "small" }),
         ("RELEASE_SETTINGS", template!("release-settings.toml")),
         ("\nDEPENDENCIES", dependencies),
-        (system, &format!("{name:?}")),
+        (quoted_name, &format!("{name:?}")),
     ];
     let extra_files: &[_] = match kind {
         _ if is_server => &[("src/store.rs", included!("tokio/starter/store.rs"))],
@@ -110,6 +88,50 @@ pub(super) fn files(
         .chain(extra_files)
         .map(|(path, text)| ((*path).to_owned(), fill_in(text, &values)))
         .collect())
+}
+
+/// The example that a starter is copied from.
+struct Example<'a> {
+    /// The system's name as it appears in the source. The new crate's name replaces it.
+    quoted_name: &'static str,
+    protocol: &'static str,
+    test: &'static str,
+    /// Further lines for the manifest.
+    dependencies: &'a str,
+}
+
+impl<'a> Example<'a> {
+    fn server(dependencies: &'a str) -> Self {
+        Self {
+            quoted_name: "\"axum-store\"",
+            protocol: included!("tokio/starter/lib.rs"),
+            test: template!("server.rs"),
+            dependencies,
+        }
+    }
+
+    fn of(kind: Kind) -> Self {
+        match kind {
+            Kind::Linearizable => Self {
+                quoted_name: "\"primary-backup\"",
+                protocol: included!("examples/src/primary_backup.rs"),
+                test: template!("simulation.rs"),
+                dependencies: "",
+            },
+            Kind::Raft => Self {
+                quoted_name: "\"small-raft\"",
+                protocol: included!("examples/src/raft_starter/mod.rs"),
+                test: template!("raft/simulation.rs"),
+                dependencies: "",
+            },
+            Kind::Convergent => Self {
+                quoted_name: "\"gossip-counter\"",
+                protocol: included!("examples/src/gossip_counter.rs"),
+                test: template!("convergence.rs"),
+                dependencies: DERIVES,
+            },
+        }
+    }
 }
 
 /// Whether the module name is taken by Rust, by a dependency, or by the crates of the workspace.

@@ -45,8 +45,9 @@ impl FurtherProcesses {
         if !has_left_shared_start(&scenario, report) {
             return false;
         }
-        self.with_start = self.check.is_some().then(|| scenario.into_owned());
-        self.check.is_none()
+        let is_checked = self.check.is_none();
+        self.with_start = if is_checked { None } else { Some(scenario.into_owned()) };
+        is_checked
     }
 
     /// Runs the check if it is due. A failure cancels the check, because the failure is repeated in a new process anyway.
@@ -59,7 +60,10 @@ impl FurtherProcesses {
     ) -> Result<(), Error> {
         let runs = if self.has_checkpoints { RUNS_OF_SERVER_BEFORE_CHECK } else { RUNS_BEFORE_CHECK };
         let is_due = has_failure || has_ended || runs <= summary.tally.runs;
-        let Some(check) = self.check.take_if(|_| is_due) else { return Ok(()) };
+        if !is_due {
+            return Ok(());
+        }
+        let Some(check) = self.check.take() else { return Ok(()) };
         if has_failure {
             return Ok(());
         }

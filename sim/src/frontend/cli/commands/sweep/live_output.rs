@@ -13,8 +13,11 @@ use seaworthy_engine::base::declarations::declaration::Declaration;
 use seaworthy_engine::base::text::safe_text::path_argument;
 use seaworthy_engine::engine::report::{Suspect, headline};
 use seaworthy_search::output::explanation::{Explanation, LEAD};
-use seaworthy_search::sweep::{ExaminedRun, Failure, Outcome, Source, Summary, UndecidedRun};
+use seaworthy_search::sweep::{ExaminedRun, Failure, Outcome, Source, Summary};
 use std::path::Path;
+
+/// The length to which a line is clipped if it shares one screen with the result.
+const TWO_ROWS: usize = 2 * SCREEN_COLUMNS;
 
 pub(super) struct LiveOutput {
     progress: Progress,
@@ -35,17 +38,22 @@ pub(super) struct LiveOutput {
 }
 
 impl LiveOutput {
-    /// `done` is the number of runs from before the sweep was resumed.
-    pub(super) fn new(arguments: &SweepArguments, done: u64, total: u64, system: &Declaration) -> Self {
+    /// `earlier_runs` is the number of runs from before the sweep was resumed.
+    pub(super) fn new(
+        arguments: &SweepArguments,
+        earlier_runs: u64,
+        total: u64,
+        system: &Declaration,
+    ) -> Self {
         let is_server = system.server.is_some();
         if is_server
             && !arguments.has_budget()
-            && let Some(line) = length_notice::before_first_run(total - done)
+            && let Some(line) = length_notice::before_first_run(total - earlier_runs)
         {
             note(line);
         }
         let total = arguments.time_limit.is_none().then_some(total);
-        let progress = Progress::new(total, "runs").after(done);
+        let progress = Progress::new(total, "runs").after(earlier_runs);
         let is_explained_later = arguments.outcome.format.reporter().explains_causes();
         let fits_screen = arguments.fits_screen();
         Self {
@@ -62,7 +70,7 @@ impl LiveOutput {
             is_explained_later,
             is_watched: !arguments.test_defaults,
             has_announced_wait: false,
-            runs_to_estimate: total.map(|total| total - done),
+            runs_to_estimate: total.map(|total| total - earlier_runs),
             may_advise_release: system.is_linked && !arguments.test_defaults && !fits_screen,
             jobs: threads(arguments.jobs).get() as u64,
         }
@@ -71,10 +79,11 @@ impl LiveOutput {
     /// Counts one more run. `failed` is the number of failures so far.
     pub(super) fn advance(&mut self, failed: u64) {
         self.progress.advance(failed);
-        let (done, elapsed) = self.progress.pace();
+        let (finished_runs, elapsed) = self.progress.pace();
         // The pace is misleading until every job has finished a run, because most of the work is still in progress.
-        if let Some(total) = self.runs_to_estimate.filter(|_| self.jobs <= done)
-            && let Some(line) = length_notice::by_pace(done, total, elapsed)
+        if self.jobs <= finished_runs
+            && let Some(total) = self.runs_to_estimate
+            && let Some(line) = length_notice::by_pace(finished_runs, total, elapsed)
         {
             self.progress.print(&line);
             self.runs_to_estimate = None;
@@ -94,7 +103,7 @@ impl LiveOutput {
                 let id = failure.cause_id().map(|id| format!(" (cause {id})")).unwrap_or_default();
                 format!("{} seed {}: {}{id}", failure.argument, failure.seed, verdict(outcome))
             } else if self.fits_screen {
-                clipped(&failure.notice(), 2 * SCREEN_COLUMNS)
+                clipped(&failure.notice(), TWO_ROWS)
             } else {
                 failure.notice()
             };
@@ -122,7 +131,7 @@ impl LiveOutput {
     pub(super) fn announce_suspect(&self, suspect: &Suspect, source: &Source, seed: u64) {
         let line =
             format!("{} seed {seed}: {UNSURE}suspect:{UNSURE:#} {}", source.argument(), suspect.headline);
-        self.progress.print(&if self.fits_screen { clipped(&line, 2 * SCREEN_COLUMNS) } else { line });
+        self.progress.print(&if self.fits_screen { clipped(&line, TWO_ROWS) } else { line });
     }
 
     pub(super) fn announce_folder(&self, what: &str, folder: &Path) {
@@ -134,7 +143,8 @@ impl LiveOutput {
     /// Says that a run has failed, without naming it, because earlier runs may still push it beyond `--max-failures`. The
     /// sweep fails either way, and those runs may take a long time.
     pub(super) fn announce_wait(&mut self) {
-        if self.announced.is_empty() && !std::mem::replace(&mut self.has_announced_wait, true) {
+        if self.announced.is_empty() && !self.has_announced_wait {
+            self.has_announced_wait = true;
             self.progress.log("a run has failed; waiting for earlier runs");
         }
     }
@@ -142,13 +152,8 @@ impl LiveOutput {
     /// Removes the progress bar, and tells the user if the live lines showed runs that `summary` does not count.
     pub(super) fn finish(self, summary: &Summary) {
         // Undecided runs, a changed file or a suspect can end a sweep before a failure that was announced.
-        let is_counted = |shown: &Failure| {
-            // A process that seemed to hang becomes undecided if its repetition shows that it is only slow.
-            summary.undecided.iter().any(|run| is_same_run(run, shown))
-                || summary.failures.iter().any(|it| it.argument == shown.argument && it.seed == shown.seed)
-        };
         if summary.early_stop().is_some() || summary.new_suspects().next().is_some() {
-            for failure in self.announced.values().filter(|shown| !is_counted(shown)) {
+            for failure in self.announced.values().filter(|shown| !is_counted(shown, summary)) {
                 self.progress.print(&format!(
                     "not counted, because the sweep stopped early: {}",
                     failure.replay_command()
@@ -163,8 +168,12 @@ impl LiveOutput {
     }
 }
 
-fn is_same_run(run: &UndecidedRun, failure: &Failure) -> bool {
-    (&run.argument, run.seed) == (&failure.argument, failure.seed)
+/// Whether `summary` counts the run of an announced failure. It may count as undecided: that happens to a process that
+/// seemed to hang, if its repetition shows that it is only slow.
+fn is_counted(announced: &Failure, summary: &Summary) -> bool {
+    let is_announced = |argument: &str, seed| argument == announced.argument && seed == announced.seed;
+    summary.undecided.iter().any(|run| is_announced(&run.argument, run.seed))
+        || summary.failures.iter().any(|failure| is_announced(&failure.argument, failure.seed))
 }
 
 fn verdict(outcome: &Outcome) -> String {

@@ -63,7 +63,7 @@ impl<'a> Observation<'a> {
             note("the page will show no code coverage, because the earlier runs did not observe it");
         }
         let mut observation = Self::new(simulator, batches, has_code);
-        // Going on would throw away the coverage of all earlier runs.
+        // Refuse if the code can't be observed now, because going on would throw away the coverage of all earlier runs.
         if let Some(why) = observation.features.as_ref().and_then(|features| features.why_no_code.as_ref()) {
             return Err(Error::Input(format!(
                 "cannot resume without observing the code of the programs: {why}"
@@ -97,9 +97,11 @@ impl<'a> Observation<'a> {
         if simulator.system().is_file() {
             remove_abandoned_copies();
             observation.features = Some(SweepFeatures::new(observes_code));
-            match observes_code.then(|| MarkedPrograms::begin(simulator)).transpose() {
-                Ok(marked) => observation.marked = marked,
-                Err(why) => observation.give_up_code(why),
+            if observes_code {
+                match MarkedPrograms::begin(simulator) {
+                    Ok(marked) => observation.marked = Some(marked),
+                    Err(why) => observation.give_up_code(why),
+                }
             }
         }
         observation
@@ -116,7 +118,9 @@ impl<'a> Observation<'a> {
     pub(super) fn add_run(&mut self, argument: &str, seed: u64, shown: &RunFeatures) {
         let Some(features) = &mut self.features else { return };
         features.add_run(argument, seed, shown);
-        if let Some((marked, code)) = self.marked.as_mut().zip(features.code.as_ref()) {
+        if let Some(marked) = &mut self.marked
+            && let Some(code) = &features.code
+        {
             marked.after_run(code, shown);
         }
     }
@@ -134,7 +138,9 @@ impl<'a> Observation<'a> {
             self.give_up_code(why);
         }
         let mut features = self.features?;
-        if let Some((marked, code)) = self.marked.as_ref().zip(features.code.as_mut()) {
+        if let Some(marked) = &self.marked
+            && let Some(code) = &mut features.code
+        {
             marked.describe(code);
         }
         Some(Arc::new(features))

@@ -15,7 +15,10 @@ const OVERTIME: Duration = Duration::from_secs(3);
 /// Starts a thread that stops the runs that are still in progress well after `limit`. Dropping the result cancels it.
 /// Servers and external systems are exempt, because even their ordinary runs may take longer.
 pub(super) fn watch(simulator: &Simulator, limit: Option<Span>) -> Option<Sender<()>> {
-    let limit = limit.filter(|_| is_linked_state_machine(simulator))?;
+    let limit = limit?;
+    if !is_linked_state_machine(simulator) {
+        return None;
+    }
     let (guard, dropped) = mpsc::channel();
     let wait = move || {
         if dropped.recv_timeout(OVERTIME + limit.into()) == Err(RecvTimeoutError::Timeout) {
@@ -25,5 +28,6 @@ pub(super) fn watch(simulator: &Simulator, limit: Option<Span>) -> Option<Sender
             end_started_runs();
         }
     };
-    thread::Builder::new().spawn(wait).ok().map(|_| guard)
+    thread::Builder::new().spawn(wait).ok()?;
+    Some(guard)
 }

@@ -6,7 +6,7 @@ use crate::frontend::cli::arguments::SweepArguments;
 use crate::frontend::cli::commands::run_page::program_of_pages;
 use crate::frontend::cli::commands::{programs, sweep_pages};
 use crate::frontend::cli::description::sections::cost;
-use crate::frontend::cli::formats::failure::{complete, print};
+use crate::frontend::cli::formats::failure::{finish_controls, print};
 use crate::frontend::cli::formats::screen::{Screen, note_gaps_for_test};
 use crate::frontend::cli::formats::sweep_coverage;
 use crate::frontend::cli::formats::sweep_page::SweepPage;
@@ -21,7 +21,8 @@ use std::io;
 pub(super) fn report(
     simulator: &Simulator,
     arguments: &SweepArguments,
-    (plan, batches): (Plan, &[Batch]),
+    plan: Plan,
+    batches: &[Batch],
     CountedRuns { mut summary, mut failures, observation, .. }: CountedRuns<'_>,
     further: FurtherProcesses,
     output: &mut Output,
@@ -29,8 +30,10 @@ pub(super) fn report(
     let reporter = arguments.outcome.format.reporter();
     let exit = Exit::from(&summary);
     explain(arguments, &mut summary, &mut failures, output)?;
-    // With coverage, the breakdown would be wrong, because a run that measures coverage looks like a rerun.
-    if let Some(cpu_seconds) = further.cpu_seconds.filter(|_| arguments.coverage.is_none()) {
+    // Leave out the breakdown of CPU time with coverage, because a run that measures coverage looks like a rerun.
+    if arguments.coverage.is_none()
+        && let Some(cpu_seconds) = further.cpu_seconds
+    {
         summary.cpu_seconds = cpu_seconds();
     }
     if !reporter.explains_causes() {
@@ -46,7 +49,7 @@ pub(super) fn report(
         note_gaps_for_test(&summary);
     }
     let mut causes = summary.causes();
-    let explaining = Vec::from_iter(causes.iter_mut().map(|cause| failures.explaining_run(cause)));
+    let explaining_runs = Vec::from_iter(causes.iter_mut().map(|cause| failures.explaining_run(cause)));
     let system = simulator.system().name_with_unchecked();
     let page = SweepPage {
         system: &system,
@@ -56,25 +59,31 @@ pub(super) fn report(
         causes: &causes,
     };
     // The result comes last, and is printed even if a file cannot be written.
-    let written = arguments.html.as_ref().map(|path| {
-        sweep_pages::write(path, &page, &|cause, sweep| sweep_pages::timeline(explaining[cause]?, sweep))
-            .map(note)
-    });
-    let lcov = arguments.lcov.as_ref().map(|path| programs::write_lcov(path, &summary).map(note));
+    let timeline = |cause: usize, sweep| sweep_pages::timeline(explaining_runs[cause]?, sweep);
+    let html_written = match &arguments.html {
+        Some(path) => sweep_pages::write(path, &page, &timeline).map(note),
+        None => Ok(()),
+    };
+    let lcov_written = match &arguments.lcov {
+        Some(path) => programs::write_lcov(path, &summary).map(note),
+        None => Ok(()),
+    };
     if reporter.explains_causes() {
         sweep_coverage::print(output, &summary, arguments.covers_code(), arguments.all_rows)?;
     }
     match arguments.shard {
         _ if arguments.fits_screen() => {
-            let briefs =
-                Vec::from_iter(explaining.iter().map(|run| run.map(ExaminedRun::brief).unwrap_or_default()));
+            let briefs = Vec::from_iter(
+                explaining_runs.iter().map(|run| run.map(ExaminedRun::brief).unwrap_or_default()),
+            );
             Screen { summary: &summary, causes: &causes, briefs: &briefs, has_noted_gaps }.print(output)?;
         }
         Some(shard) => reporter.shard(output, plan, shard, summary)?,
         None => reporter.sweep(output, &summary)?,
     }
     output.flush()?;
-    written.into_iter().chain(lcov).collect::<Result<(), _>>()?;
+    html_written?;
+    lcov_written?;
     Ok(exit)
 }
 
@@ -96,13 +105,13 @@ fn explain(
         }
     }
     output.flush()?;
-    let mut added = Vec::new();
+    let mut findings_of_controls = Vec::new();
     // If the system's files have changed, control runs would test a different system.
     let is_unchanged = summary.changed_files.is_empty();
     failures.explain(summary, |run| {
         if is_unchanged {
-            added.extend(complete(run, &arguments.outcome.out));
+            findings_of_controls.extend(finish_controls(run, &arguments.outcome.out));
         }
     });
-    if is_full_report && !is_quiet() { print(output, added) } else { Ok(()) }
+    if is_full_report && !is_quiet() { print(output, findings_of_controls) } else { Ok(()) }
 }

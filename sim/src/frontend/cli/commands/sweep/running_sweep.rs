@@ -7,7 +7,7 @@ use super::observation::{RunFeatures, collecting, take_features};
 use super::progress::{Ending, ProgressKeeper};
 use crate::frontend::cli::arguments::SweepArguments;
 use crate::frontend::cli::formats::failure::{
-    save, save_first, save_known, save_suspects, warn_of_known, warn_of_unused,
+    save, save_early_if_slow, save_known, save_suspects, warn_of_known, warn_of_unused,
 };
 use crate::frontend::cli::terminal::interrupt::{self, is_interrupted};
 use crate::frontend::cli::terminal::output::{UNSURE, note, stderr_line};
@@ -52,6 +52,14 @@ pub(super) struct RunningSweep<'a> {
     known_examples: Mutex<KnownExamples<'a>>,
 }
 
+/// A run's report, and what it reached.
+struct ObservedRun {
+    report: RunReport,
+    /// `None` unless protocol coverage was requested.
+    coverage: Option<Coverage>,
+    features: RunFeatures,
+}
+
 /// A run that has a verdict, and is not counted yet.
 pub(super) struct EndedRun {
     /// The run's number in the whole sweep.
@@ -65,7 +73,7 @@ pub(super) struct EndedRun {
     coverage: Option<Coverage>,
     features: RunFeatures,
     /// See [`behind_assertion`].
-    behind: Option<Reached>,
+    reached_behind_assertion: Option<Reached>,
     /// Whether the end of the sweep may have cut short one of the repetitions that add to this run.
     may_be_cut_short: bool,
 }
@@ -75,7 +83,8 @@ impl<'a> RunningSweep<'a> {
     pub(super) fn new(
         simulator: &'a Simulator,
         arguments: &'a SweepArguments,
-        (batches, known): (&'a [Batch], &'a KnownFile),
+        batches: &'a [Batch],
+        known: &'a KnownFile,
         counted: &CountedRuns<'a>,
     ) -> Self {
         let earlier_runs = counted.summary.tally.runs;
@@ -111,9 +120,12 @@ impl<'a> RunningSweep<'a> {
     ) -> Result<(), Error> {
         let Self { arguments, started, .. } = *self;
         let failures_left = NonZeroU64::new(arguments.max_failures.get().saturating_sub(counted.failed));
-        let Some(failures) = failures_left.filter(|_| !counted.is_complete(arguments)) else {
-            keeper.note_nothing_left(counted.summary.tally.runs);
-            return Ok(());
+        let failures = match failures_left {
+            Some(failures) if !counted.is_complete(arguments) => failures,
+            _ => {
+                keeper.note_nothing_left(counted.summary.tally.runs);
+                return Ok(());
+            }
         };
         let limits = Limits {
             failures,
@@ -124,7 +136,7 @@ impl<'a> RunningSweep<'a> {
             free_cores: &|| NonZeroUsize::MAX,
         };
         let stored = |counted: &CountedRuns<'a>| counted.to_stored(started.elapsed());
-        let mut written = Ok(());
+        let mut result = Ok(());
         let _overtime = super::overtime::watch(self.simulator, arguments.time_limit);
         limits.sweep(self, self.planned_runs - self.earlier_runs, threads(arguments.jobs), &mut |run| {
             self.blame_files_for(&run.outcome);
@@ -136,13 +148,13 @@ impl<'a> RunningSweep<'a> {
             if run.number != counted.summary.tally.runs || run.may_be_cut_short {
                 keeper.save_last(Ending::Stopped, &|| stored(counted));
             }
-            written = self.add(run, counted, further, output);
+            result = self.add(run, counted, further, output);
             // `Limits` only counts failures. Suspects are counted here, because only earlier runs tell whether one is new.
             let has_enough = arguments.max_failures.get() <= counted.failed && !arguments.count_failures;
-            if written.is_err() || has_enough || counted.summary.stop_if_undecided() {
+            if result.is_err() || has_enough || counted.summary.stop_if_undecided() {
                 return ControlFlow::Break(());
             }
-            // A resumed sweep with no runs left would skip the check in a further process, so the last save waits for that.
+            // Don't save a complete sweep before the check in a further process below. Resuming it would skip that check.
             if !counted.is_complete(arguments) {
                 keeper.save_if_due(counted.summary.tally.runs, &|| stored(counted));
             }
@@ -153,7 +165,9 @@ impl<'a> RunningSweep<'a> {
                 "--for was exceeded: a sweep waits for a run that has begun, and repeats a failure to explain it",
             );
         }
-        written.and_then(|()| self.check_further_process(further, counted, true))?;
+        result?;
+        let has_ended = true;
+        self.check_further_process(further, counted, has_ended)?;
         let ending = if counted.is_complete(arguments) { Ending::Complete } else { Ending::Stopped };
         keeper.save_last(ending, &|| stored(counted));
         Ok(())
@@ -174,7 +188,8 @@ impl<'a> RunningSweep<'a> {
         }
         save_suspects(suspects, self.simulator, summary, out);
         if self.can_repeat() {
-            observation.make_fault_free_runs(Some(summary.tally.runs).filter(|made| *made < total));
+            let runs_if_stopped_early = (summary.tally.runs < total).then_some(summary.tally.runs);
+            observation.make_fault_free_runs(runs_if_stopped_early);
         }
         summary.hash_in_order();
         summary.interrupted = is_interrupted() && summary.tally.runs < total;
@@ -194,24 +209,30 @@ impl<'a> RunningSweep<'a> {
         let source = &self.batches[run.position].source;
         let seed = run.seed;
         counted.observation.add_run(source.argument(), seed, &run.features);
-        counted.failed += u64::from(run.failure.is_some());
+        if run.failure.is_some() {
+            counted.failed += 1;
+        }
         if let Outcome::Finished(report) = &run.outcome {
             counted.note_report(source, seed, report);
             let suspects = Vec::from_iter(counted.summary.unseen_suspects(report));
-            counted.failed += u64::from(run.failure.is_none() && !suspects.is_empty());
-            self.announce_suspects(&suspects, (source, seed), counted);
+            if run.failure.is_none() && !suspects.is_empty() {
+                counted.failed += 1;
+            }
+            self.announce_suspects(&suspects, source, seed, counted);
         }
         let can_use_checkpoints = further.note_run(source, seed, &run.outcome);
-        let recording = if can_use_checkpoints { ProcessUse::Any } else { ProcessUse::NewToRecord };
-        self.count(run, recording, &mut counted.summary, &mut counted.failures, output)?;
-        self.check_further_process(further, counted, false)
+        let recording_process = if can_use_checkpoints { ProcessUse::Any } else { ProcessUse::NewToRecord };
+        self.count(run, recording_process, &mut counted.summary, &mut counted.failures, output)?;
+        let has_ended = false;
+        self.check_further_process(further, counted, has_ended)
     }
 
     /// Prints and saves new suspects immediately, unless the final report is about to follow.
     fn announce_suspects(
         &self,
         suspects: &[&Suspect],
-        (source, seed): (&Source, u64),
+        source: &Source,
+        seed: u64,
         counted: &mut CountedRuns<'a>,
     ) {
         let is_last = self.arguments.max_failures.get() <= counted.failed
@@ -222,10 +243,15 @@ impl<'a> RunningSweep<'a> {
         for suspect in suspects {
             self.live().announce_suspect(suspect, source, seed);
         }
-        for suspect in suspects.iter().filter(|_| self.can_repeat()) {
+        for suspect in suspects {
+            if !self.can_repeat() {
+                continue;
+            }
             let out = &self.arguments.outcome.out;
             let folder = counted.suspects.save_early(self.simulator, suspect, (source.argument(), seed), out);
-            if let Some(folder) = folder.filter(|_| has_slow_runs(self.simulator)) {
+            if let Some(folder) = folder
+                && has_slow_runs(self.simulator)
+            {
                 self.live().announce_folder(&suspect.id, Path::new(&folder));
             }
         }
@@ -237,13 +263,13 @@ impl<'a> RunningSweep<'a> {
         counted: &mut CountedRuns<'_>,
         has_ended: bool,
     ) -> Result<(), Error> {
-        let has_failure =
+        let cancels_check =
             !counted.failures.is_empty() || is_interrupted() || !counted.summary.changed_files.is_empty();
-        let checked = further.check_if_due(self.simulator, &counted.summary, has_failure, has_ended);
+        let checked = further.check_if_due(self.simulator, &counted.summary, cancels_check, has_ended);
         if checked.is_err() {
             counted.summary.changed_files.extend(self.simulator.system().blame_files());
         }
-        // A signal may end the further process too.
+        // Ignore an error that a changed file or a signal may have caused. A signal may end the further process too.
         if is_interrupted() || !counted.summary.changed_files.is_empty() { Ok(()) } else { checked }
     }
 
@@ -270,7 +296,7 @@ impl<'a> RunningSweep<'a> {
         for (argument, seed) in examples.missing(summary) {
             // A seed that an earlier version saved may now produce a run that doesn't show the cause.
             if let Some(run) = source_in(self.batches, &argument).and_then(|source| self.repeat(source, seed))
-                && matches!(&run.outcome, Outcome::Finished(report) if self.known.covers(report))
+                && self.has_known_cause(&run.outcome)
             {
                 examples.add(run, summary);
             }
@@ -284,7 +310,7 @@ impl<'a> Repetitions<'a> for RunningSweep<'a> {
         if !self.can_repeat() {
             return None;
         }
-        let outcome = self.outcome(source, seed, &|scenario, seed| self.observed_run(scenario, seed).0);
+        let outcome = self.outcome(source, seed, &|scenario, seed| self.observed_run(scenario, seed).report);
         self.can_repeat().then(|| ExaminedRun::unrecorded(self.simulator, (source, seed), outcome))
     }
 
@@ -294,7 +320,7 @@ impl<'a> Repetitions<'a> for RunningSweep<'a> {
         if !self.can_repeat() {
             return None;
         }
-        let mut again = repeated(run, ProcessUse::Any);
+        let mut again = repeat_with_recording(run, ProcessUse::Any);
         let has_differed = matches!(again.outcome, Outcome::Finished(_))
             && (again.outcome != run.outcome || again.recording.is_none());
         if has_differed || !self.can_repeat() {
@@ -312,26 +338,29 @@ impl<'a> NumberedRuns for RunningSweep<'a> {
         let number = self.earlier_runs + number;
         let (position, seed) = self.turns.locate(number - self.runs_of_earlier_versions);
         let source = &self.batches[position].source;
-        let covered = OnceLock::new();
+        let first_coverage = OnceLock::new();
         let run = |scenario: &Scenario, seed| {
-            let (report, coverage, features) = self.observed_run(scenario, seed);
-            covered.get_or_init(|| (coverage, features));
+            let ObservedRun { report, coverage, features } = self.observed_run(scenario, seed);
+            first_coverage.get_or_init(|| (coverage, features));
             report
         };
         let outcome = self.outcome(source, seed, &run);
-        let failure = Failure::of(source.name(), source.argument(), seed, &outcome);
+        let mut failure = Failure::of(source.name(), source.argument(), seed, &outcome);
         // A scheduler may send SIGTERM to the `--system` process too, and that exit is not a failure of the system.
         if outcome.is_interrupted() || (failure.is_some() && interrupt::is_terminated()) {
             return None;
         }
-        let mut failure =
-            failure.filter(|_| !matches!(&outcome, Outcome::Finished(report) if self.known.covers(report)));
-        if failure.take_if(|_| self.arguments.count_failures).is_some() {
+        if failure.is_some() && self.has_known_cause(&outcome) {
+            failure = None;
+        }
+        // With `--count-failures`, a failure only gets one line, and the sweep goes on.
+        if failure.is_some() && self.arguments.count_failures {
+            failure = None;
             counted_failure::print(self.simulator, &source.scenario(seed), seed, source.origin());
         }
-        let behind =
+        let reached_behind_assertion =
             behind_assertion(self.simulator, source, &outcome).filter(|_| !interrupt::is_terminated());
-        let (coverage, features) = covered.into_inner().unwrap_or_default();
+        let (coverage, features) = first_coverage.into_inner().unwrap_or_default();
         let may_be_cut_short = has_ended_a_run() || interrupt::is_terminated();
         Some(EndedRun {
             number,
@@ -340,7 +369,7 @@ impl<'a> NumberedRuns for RunningSweep<'a> {
             seed,
             outcome,
             failure,
-            behind,
+            reached_behind_assertion,
             coverage,
             features,
         })
@@ -369,37 +398,43 @@ impl<'a> RunningSweep<'a> {
         self.known.restore_listed_failure(run_seed(source, seed, second_run, run))
     }
 
-    fn observed_run(&self, scenario: &Scenario, seed: u64) -> (RunReport, Option<Coverage>, RunFeatures) {
+    fn has_known_cause(&self, outcome: &Outcome) -> bool {
+        matches!(outcome, Outcome::Finished(report) if self.known.covers(report))
+    }
+
+    fn observed_run(&self, scenario: &Scenario, seed: u64) -> ObservedRun {
         let is_covered = self.arguments.covers_protocol();
-        // A recording would make the hosts of a system file send all lines of their logs.
+        // `Coverage::measure` is not for a system file, because its recording would make the hosts send all lines of their logs.
         if is_covered && !self.simulator.system().is_file() {
             let (report, coverage) = Coverage::measure(self.simulator, scenario, seed);
-            return (report, Some(coverage), RunFeatures::default());
+            return ObservedRun { report, coverage: Some(coverage), features: RunFeatures::default() };
         }
         let request = collecting(RunRequest::new(scenario, seed).for_sweep(is_covered));
         let (report, mut recording) = self.simulator.execute(request);
         let records = &mut recording.records.iter().map(|(_, record)| record);
         let coverage = is_covered.then(|| Coverage::of_records(&report, records));
-        (report, coverage, take_features(&mut recording))
+        ObservedRun { report, coverage, features: take_features(&mut recording) }
     }
 
-    /// Counts a run. A failure that is not known is also recorded and saved. If its cause is new, `recording` says which
+    /// Counts a run. A failure that is not known is also recorded and saved. If its cause is new, `recording_process` says which
     /// process may record it.
     fn count(
         &self,
-        EndedRun { position, seed, outcome, coverage, behind, .. }: EndedRun,
-        recording: ProcessUse,
+        EndedRun { position, seed, outcome, coverage, reached_behind_assertion, .. }: EndedRun,
+        recording_process: ProcessUse,
         summary: &mut Summary,
         failures: &mut FailuresByCause<'a>,
         output: &mut Output,
     ) -> io::Result<()> {
         let mut run =
             ExaminedRun::unrecorded(self.simulator, (&self.batches[position].source, seed), outcome);
-        if let Some(behind) = &behind {
-            summary.reached.add(behind);
+        if let Some(reached_behind_assertion) = &reached_behind_assertion {
+            summary.reached.add(reached_behind_assertion);
         }
-        if let Some((all, own)) = summary.coverage.as_mut().zip(coverage) {
-            all.add(own);
+        if let Some(total) = &mut summary.coverage
+            && let Some(coverage) = coverage
+        {
+            total.add(coverage);
         }
         if let Outcome::Finished(report) = &run.outcome
             && self.known.covers(report)
@@ -413,15 +448,15 @@ impl<'a> RunningSweep<'a> {
             summary.count_run(position, (run.source.argument(), seed), &run.outcome);
             return Ok(());
         }
-        save_first(&mut run, &self.arguments.outcome.out);
+        save_early_if_slow(&mut run, &self.arguments.outcome.out);
         if let (Some(failure), Outcome::Finished(report)) = (run.failure(), &run.outcome) {
             self.live().announce(failure, &run.outcome);
             let process_use = if failures.has_new_cause(&run) {
-                recording
+                recording_process
             } else {
                 ProcessUse::KeptOutputs { seed, fingerprint: report.fingerprint }
             };
-            let repeated = repeated(&run, process_use);
+            let repeated = repeat_with_recording(&run, process_use);
             self.blame_files_for(&repeated.outcome);
             // SIGTERM may have killed the repetition's process. In that case, keep the original run, which failed before it.
             let is_whole = repeated.recording.is_some() || !interrupt::is_terminated();
@@ -429,7 +464,7 @@ impl<'a> RunningSweep<'a> {
                 run = repeated;
             }
         }
-        // The repetition may have changed the failure's cause.
+        // Announce it again, in case the repetition has changed the failure's cause.
         if let Some(failure) = run.failure() {
             self.live().announce(failure, &run.outcome);
         }
@@ -451,7 +486,7 @@ impl<'a> RunningSweep<'a> {
 }
 
 /// Repeats a run in order to record it, and adds its control runs unless they are slow.
-fn repeated<'a>(run: &ExaminedRun<'a>, process_use: ProcessUse) -> ExaminedRun<'a> {
+fn repeat_with_recording<'a>(run: &ExaminedRun<'a>, process_use: ProcessUse) -> ExaminedRun<'a> {
     let mut again = ExaminedRun::unrecorded(run.simulator, (run.source, run.seed), run.outcome.clone());
     again.record(process_use, WHOLE_HISTORY);
     if !again.awaits_slow_controls() {

@@ -60,13 +60,17 @@ fn successes(tests: &TestCounts) -> Block {
 
 fn results(tests: &TestCounts, checks: &[CheckResult<'_>]) -> Block {
     let row = |(name, starts): (&String, &Tries)| {
-        let failed = checks.iter().find(|it| it.name == name).map_or(0, |it| it.violated + it.expected);
+        let check = checks.iter().find(|check| check.name == name);
+        let failed = check.map_or(0, |check| check.violated + check.expected);
         let passed = if name == SUITE { tests.suite_after_faults.succeeded } else { starts.succeeded };
-        let result = match (failed, passed, starts.tried) {
-            (1.., ..) => Cell::toned(Tone::Bad, "failed"),
-            (_, 1.., _) => Cell::toned(Tone::Good, "passed"),
-            (.., 0) => Cell::toned(Tone::Unsure, "never began"),
-            _ => Cell::toned(Tone::Unsure, "no verdict"),
+        let result = if 0 < failed {
+            Cell::toned(Tone::Bad, "failed")
+        } else if 0 < passed {
+            Cell::toned(Tone::Good, "passed")
+        } else if starts.tried == 0 {
+            Cell::toned(Tone::Unsure, "never began")
+        } else {
+            Cell::toned(Tone::Unsure, "no verdict")
         };
         vec![
             Cell::new(name),

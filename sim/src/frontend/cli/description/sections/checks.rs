@@ -55,8 +55,9 @@ pub(crate) fn of_sweep(description: &Description<'_>, causes: &[CauseGroup]) -> 
         };
         results.retain(|result| !tests.commands.contains_key(result.name) && !is_unused(result));
     }
-    // The user's own checks come before the built-in ones.
-    results.sort_shared_by_key(|result| (Verdict::of(result), statement(description, result).is_some()));
+    // Among checks with the same verdict, the user's own come before the built-in ones.
+    let is_built_in = |result: &CheckResult<'_>| statement(description, result).is_some();
+    results.sort_shared_by_key(|result| (Verdict::of(result), is_built_in(result)));
     let (rules, properties): (Vec<_>, Vec<_>) = results.iter().partition(|result| result.rule.is_some());
     let table = |results: &[&CheckResult<'_>]| {
         Block::table(Table::new(COLUMNS, results.iter().map(|result| row(description, result, causes))))
@@ -95,11 +96,11 @@ fn totals(results: &[&CheckResult<'_>]) -> String {
 
 /// What a built-in property or rule demands. Returns `None` for a custom property or an assertion.
 fn statement(description: &Description<'_>, result: &CheckResult<'_>) -> Option<String> {
-    let property = || {
-        let row = TABLE.iter().find(|row| row.name == result.name)?;
-        Some(statement_for(row.property, description.is_raft))
-    };
-    result.rule.map(|rule| rule.statement.to_owned()).or_else(property)
+    if let Some(rule) = result.rule {
+        return Some(rule.statement.to_owned());
+    }
+    let row = TABLE.iter().find(|row| row.name == result.name)?;
+    Some(statement_for(row.property, description.is_raft))
 }
 
 fn row(description: &Description<'_>, result: &CheckResult<'_>, causes: &[CauseGroup]) -> Vec<Cell> {
@@ -109,8 +110,10 @@ fn row(description: &Description<'_>, result: &CheckResult<'_>, causes: &[CauseG
         Verdict::NotJudged => Cell::toned(Tone::Unsure, "not judged"),
         Verdict::Held => Cell::toned(Tone::Good, "held"),
     };
-    let hint = plain(statement(description, result).as_deref().unwrap_or("A check defined by the system."));
-    // Most checks hold, and their rows should be short.
+    let hint = without_backticks(
+        statement(description, result).as_deref().unwrap_or("A check defined by the system."),
+    );
+    // A check that held only gets the hint, because most checks hold, and their rows should be short.
     let note = if Verdict::of(result) == Verdict::Held { String::new() } else { hint.clone() };
     let runs = |count: Option<u64>| count.map_or_else(|| Cell::toned(Tone::Faint, "unknown"), Cell::count);
     let is_counted = description.summary.reached.not_judged.is_counted();
@@ -125,7 +128,7 @@ fn row(description: &Description<'_>, result: &CheckResult<'_>, causes: &[CauseG
 }
 
 /// Removes the backticks from one of our sentences, because notes and hints can't format code.
-fn plain(sentence: &str) -> String {
+fn without_backticks(sentence: &str) -> String {
     sentence.replace('`', "")
 }
 
@@ -143,7 +146,12 @@ fn remarks(summary: &Summary, result: &CheckResult<'_>, causes: &[CauseGroup]) -
         remarks.push(Cell::new(format!("violated on purpose ({})", grouped(result.expected))));
     }
     remarks.extend(result.excuses.iter().map(|(excuse, runs)| Cell {
-        hint: plain(&format!("{}: {} {}", serialized_name(excuse), excuse.meaning(), excuse.advice())),
+        hint: without_backticks(&format!(
+            "{}: {} {}",
+            serialized_name(excuse),
+            excuse.meaning(),
+            excuse.advice()
+        )),
         ..Cell::new(format!("{} ({})", excuse.words(), grouped(*runs)))
     }));
     remarks

@@ -16,11 +16,14 @@ const LINES_MAX: usize = 6;
 /// The maximum length of a name, in characters.
 const NAME_MAX: usize = 160;
 
+/// The maximum length of the reason why a program was not observed, in characters.
+const REASON_MAX: usize = 1_000;
+
 /// The approximate maximum length of a list of names, in characters.
 const NAMES_WIDTH: usize = 400;
 
 pub(crate) fn of_sweep(summary: &Summary) -> Section {
-    let Some(code) = SweepFeatures::of(summary).and_then(|it| it.code.as_ref()) else {
+    let Some(code) = SweepFeatures::of(summary).and_then(|features| features.code.as_ref()) else {
         return Section::default();
     };
     let report = code.report();
@@ -69,34 +72,36 @@ fn remarks(program: &ProgramReport<'_>, runs: u64) -> Vec<String> {
             "The binary does not say where its functions are, so Seaworthy uses only its logs.".into(),
         ];
     }
-    let growth = match program.blocks_of_one_run {
-        _ if runs < 2 => None,
-        0 => {
-            Some("More runs are unlikely to reach new code: no block was reached by only one run.".to_owned())
-        }
-        rare => {
-            let rate = match rare / runs {
-                0 => format!("about 1 new block in {}", counted(runs / rare, "run")),
-                new => format!("about {} per run", counted(new, "new block")),
-            };
-            Some(format!("More runs would still reach new code: {rate}."))
-        }
-    };
-    let missing_information = (program.lines.all == 0).then(|| {
+    let mut remarks = Vec::new();
+    if 1 < runs {
+        remarks.push(growth_remark(program.blocks_of_one_run, runs));
+    }
+    if program.lines.all == 0 {
         let names = match program.unnamed_blocks {
             0 => String::new(),
-            count => format!(" It is stripped, so function names are missing for {}.", counted(count, "block")),
+            count => {
+                format!(" It is stripped, so function names are missing for {}.", counted(count, "block"))
+            }
         };
-        format!(
+        remarks.push(format!(
             "It has no debug information, so line numbers are missing, and a function may be listed even though an \
              inlined copy of it ran.{names} Build it with -g, or install its debug file."
-        )
-    });
-    growth
-        .into_iter()
-        .chain(missing_information)
-        .chain(program.left_out.iter().map(left_out_remark))
-        .collect()
+        ));
+    }
+    remarks.extend(program.left_out.iter().map(left_out_remark));
+    remarks
+}
+
+/// Estimates how much new code further runs would reach, from the number of blocks that only one run has reached.
+fn growth_remark(rare_blocks: u64, runs: u64) -> String {
+    if rare_blocks == 0 {
+        return "More runs are unlikely to reach new code: no block was reached by only one run.".to_owned();
+    }
+    let rate = match rare_blocks / runs {
+        0 => format!("about 1 new block in {}", counted(runs / rare_blocks, "run")),
+        new => format!("about {} per run", counted(new, "new block")),
+    };
+    format!("More runs would still reach new code: {rate}.")
 }
 
 fn left_out_remark(LeftOut { reason, functions, examples }: &LeftOut) -> String {
@@ -126,7 +131,7 @@ pub(crate) fn missing_from_lcov(report: &CodeReport<'_>) -> Vec<String> {
 /// Sentences about the programs whose code was not observed.
 fn unobserved_program_remarks(report: &CodeReport<'_>) -> Vec<String> {
     let only_logs = |names: &str, why: &str| {
-        format!("Only logs are used for {}: {}.", printable(names, NAME_MAX), printable(why, 1_000))
+        format!("Only logs are used for {}: {}.", printable(names, NAME_MAX), printable(why, REASON_MAX))
     };
     let mut remarks = Vec::from_iter(report.unseen.iter().map(|(name, why)| only_logs(name, why)));
     if !report.interpreters.is_empty() {

@@ -23,10 +23,12 @@ pub(crate) fn of_sweep(Summary { speed, tally, cpu_seconds, .. }: &Summary) -> S
 pub(crate) fn cpu_time(seconds: &CpuSeconds) -> Section {
     let total: f64 = seconds.values().sum();
     let share = |(part, part_seconds): (&CpuPart, &f64)| {
-        format!("{} {:.0}%", name_and_advice(*part).0, 100.0 * part_seconds / total)
+        let (name, _) = name_and_advice(*part);
+        format!("{name} {:.0}%", 100.0 * part_seconds / total)
     };
     let shares = Vec::from_iter(seconds.iter().filter(|(_, part_seconds)| 0.0 < **part_seconds).map(share));
-    let advice = seconds.iter().find(|(_, part_seconds)| total < 2.0 * **part_seconds).map(|(largest, _)| {
+    let more_than_half = seconds.iter().find(|(_, part_seconds)| total < 2.0 * **part_seconds);
+    let advice = more_than_half.map(|(largest, _)| {
         let (name, advice) = name_and_advice(*largest);
         Block::prose(advice).label(format!("{name} take the most:"))
     });

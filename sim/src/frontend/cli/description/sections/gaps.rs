@@ -30,8 +30,11 @@ pub(crate) fn of_run(report: &RunReport) -> Section {
 
 /// The checks that nothing in a run could have violated.
 pub(crate) fn not_judged(report: &RunReport) -> Section {
-    let names =
-        report.reached.not_judged.rest(NOT_JUDGED_WIDTH, "--format json").filter(|_| has_passed(report));
+    let names = if has_passed(report) {
+        report.reached.not_judged.rest(NOT_JUDGED_WIDTH, "--format json")
+    } else {
+        None
+    };
     Section::new("not-judged", "Not judged", [Block::names(names).label("not judged")])
 }
 

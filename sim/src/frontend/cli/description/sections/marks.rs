@@ -19,11 +19,11 @@ pub(crate) fn of_sweep(Reached { marks, fault_points_fired: points, sdk, .. }: &
         missed(points).title("Fault points that never fired"),
         reached(points).label("fault points fired:").title("Fault points that fired, and how often"),
     ]);
-    blocks.extend(sdk.iter().map(|sdk| {
-        reached(&sdk.assertions)
-            .label("assertions checked:")
-            .title("Assertions checked, and in how many runs")
-    }));
+    if let Some(sdk) = sdk {
+        let assertions = reached(&sdk.assertions);
+        blocks
+            .push(assertions.label("assertions checked:").title("Assertions checked, and in how many runs"));
+    }
     Section::new("marks", TITLE, blocks)
 }
 

@@ -35,10 +35,10 @@ pub(crate) fn of_sweep(&Description { summary, is_raft, .. }: &Description<'_>) 
         Vec::from_iter([name].into_iter().chain(cells))
     };
     let columns = figures.iter().map(|(heading, column, _)| (*heading, *column));
-    let run = summary.scenarios.iter().filter(|scenario| 0 < scenario.tally.runs);
+    let with_runs = summary.scenarios.iter().filter(|scenario| 0 < scenario.tally.runs);
     let mut table = Table::new(
         [("scenario", Column::Name)].into_iter().chain(columns),
-        run.map(|scenario| row(name_of(scenario), &scenario.tally)),
+        with_runs.map(|scenario| row(name_of(scenario), &scenario.tally)),
     );
     table.total = (1 < summary.scenarios.len()).then(|| row(Cell::new("all"), &summary.tally));
     let title = share_that_was_run(summary, table.rows.len());
@@ -55,11 +55,11 @@ fn runs_with(tone: Tone, runs: u64) -> Cell {
     if runs == 0 { Cell::count(0) } else { Cell::toned(tone, &grouped(runs)) }
 }
 
-fn share_that_was_run(summary: &Summary, run: usize) -> String {
+fn share_that_was_run(summary: &Summary, scenarios_run: usize) -> String {
     let all = summary.scenarios_beyond_runs.saturating_add(summary.scenarios.len() as u64);
     let skipped = match summary.skipped_scenarios.values().copied().fold(0, u64::saturating_add) {
         0 => String::new(),
         count => format!("; skipped {} for other designs", counted(count, "bundled scenario")),
     };
-    format!("{} of {} were run{skipped}", grouped(run as u64), grouped(all))
+    format!("{} of {} were run{skipped}", grouped(scenarios_run as u64), grouped(all))
 }

@@ -10,10 +10,13 @@ const LEGEND: &str = "A move counts only if its node was really in the situation
                       reached the situation, and a dot means that it didn't try.";
 
 pub(crate) fn of_sweep(summary: &Summary) -> Section {
-    let Some(pairs) = summary.situation_table() else { return Section::default() };
-    let headings = Vec::from_iter(pairs.situations.iter().map(|it| serialized_name(it).replace('_', " ")));
-    let rows = pairs.moves.iter().map(|label| {
-        let tries = pairs.situations.iter().map(|situation| summary.reached.waits.of_pair(*situation, label));
+    let Some(layout) = summary.situation_table() else { return Section::default() };
+    let headings = Vec::from_iter(
+        layout.situations.iter().map(|situation| serialized_name(situation).replace('_', " ")),
+    );
+    let rows = layout.moves.iter().map(|label| {
+        let tries =
+            layout.situations.iter().map(|situation| summary.reached.waits.of_pair(*situation, label));
         (label.as_str(), tries.map(cell).collect())
     });
     let table = Table::of_figures("move", headings.iter().map(String::as_str), rows);

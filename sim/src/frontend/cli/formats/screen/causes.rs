@@ -23,7 +23,18 @@ const HEADLINE_ROWS: usize = 5;
 const DETAIL_ROWS: usize = 5;
 const NOTE_ROWS: usize = 6;
 const STEP_ROWS: usize = 3;
+const FIRST_ID_ROWS: usize = 2;
 const FURTHER_ID_ROWS: usize = 4;
+const RUN_ROWS: usize = 1;
+
+/// The maximum number of rows for each line of a list that doesn't fit as a whole.
+const CLIPPED_LINE_ROWS: usize = 2;
+
+/// The row for the `…` that stands for the omitted lines of such a list.
+const OMISSION_ROWS: usize = 1;
+
+/// The indentation of a sentence.
+const INDENT: &str = "  ";
 
 /// The rows that are reserved for the details, however long the summary of what happened is.
 const DETAIL_ROWS_BESIDE_LEAD: usize = 3;
@@ -59,7 +70,10 @@ pub(super) fn all(screen: &Screen<'_>, description: &Description<'_>) -> Vec<Cau
     let failures = screen.causes.iter().enumerate();
     let failures =
         failures.map(|(position, group)| Cause::of_failure(group, screen.briefs.get(position), summary));
-    let hidden = description.hidden_failures.iter().map(|it| Cause::new(it, &format!(", {}:", it.frequency)));
+    let hidden = description
+        .hidden_failures
+        .iter()
+        .map(|problem| Cause::new(problem, &format!(", {}:", problem.frequency)));
     failures.chain(hidden).collect()
 }
 
@@ -73,7 +87,8 @@ pub(super) fn lines(causes: &[Cause], budget: &mut RowBudget) -> Vec<String> {
     }
     for (position, cause) in shown.iter().enumerate() {
         let share = (budget.rows() / (shown.len() - position)).max(cause.least_rows());
-        lines.extend(budget.force(cause.lines(&mut RowBudget::new(share), causes.len() == 1)));
+        let is_alone = causes.len() == 1;
+        lines.extend(budget.force(cause.lines(&mut RowBudget::new(share), is_alone)));
     }
     lines
 }
@@ -109,7 +124,7 @@ impl Cause {
 
     fn of_suspect(problem: &Problem, brief: Option<&Brief>) -> Self {
         let mut brief = brief.cloned();
-        // A run continues after a suspect, so its last steps say nothing about the suspect.
+        // Keep only the facts. A run continues after a suspect, so its last steps say nothing about the suspect.
         if let Some(brief) = &mut brief {
             brief.steps.retain(|(_, step)| step.is_fact);
         }
@@ -124,7 +139,7 @@ impl Cause {
     }
 
     fn first_id(&self) -> Vec<String> {
-        self.ids.first().map_or_else(Vec::new, |line| RowBudget::new(2).line(line, 2))
+        self.ids.first().map_or_else(Vec::new, |line| RowBudget::new(FIRST_ID_ROWS).line(line, FIRST_ID_ROWS))
     }
 
     /// Allocates rows to the parts in order of importance, and then returns them in reading order.
@@ -134,13 +149,15 @@ impl Cause {
         let id = budget.force(self.first_id());
         let headline = budget.line(&self.headline[0], HEADLINE_ROWS);
         let faint = |text: &str| format!("{FAINT}{}{FAINT:#}", printable(text, usize::MAX));
-        let run = self.run.as_ref().map_or_else(Vec::new, |text| budget.line(&faint(text), 1));
+        let run = self.run.as_ref().map_or_else(Vec::new, |text| budget.line(&faint(text), RUN_ROWS));
         let further_ids = fitting_lines(self.ids.get(1..).unwrap_or_default(), FURTHER_ID_ROWS, budget);
-        let brief = self.brief.as_ref().filter(|_| !is_quiet());
+        let brief = if is_quiet() { None } else { self.brief.as_ref() };
         let details = &self.headline[1..];
-        let lead = budget.part(usize::MAX, rows_of_all(details).min(DETAIL_ROWS_BESIDE_LEAD), |budget| {
-            brief.map_or_else(Vec::new, |brief| sentences(&brief.lead, budget))
-        });
+        let reserved_for_details = rows_of_all(details).min(DETAIL_ROWS_BESIDE_LEAD);
+        let lead = match brief {
+            Some(brief) => budget.all_but(reserved_for_details, |budget| sentences(&brief.lead, budget)),
+            None => Vec::new(),
+        };
         let details = fitting_lines(details, DETAIL_ROWS, budget);
         let has_hint = is_alone && self.is_saved && !is_quiet();
         let hint = if has_hint { budget.take(vec![faint(FULL_REPORT)]) } else { Vec::new() };
@@ -157,13 +174,13 @@ fn headline(start: &str, text: &str) -> Vec<String> {
 /// Takes as many lines as fit into `max_rows`. The last is always included, because it says how a stack or a test ended.
 fn fitting_lines(lines: &[String], max_rows: usize, budget: &mut RowBudget) -> Vec<String> {
     let Some((last, others)) = lines.split_last() else { return Vec::new() };
-    budget.part(max_rows, 0, |budget| {
+    budget.at_most(max_rows, |budget| {
         if rows_of_all(lines) <= budget.rows() {
             return budget.force(lines.to_vec());
         }
-        let last = budget.line(last, 2);
-        let first = budget.part(usize::MAX, 1, |budget| {
-            Vec::from_iter(others.iter().flat_map(|line| budget.line(line, 2)))
+        let last = budget.line(last, CLIPPED_LINE_ROWS);
+        let first = budget.all_but(OMISSION_ROWS, |budget| {
+            Vec::from_iter(others.iter().flat_map(|line| budget.line(line, CLIPPED_LINE_ROWS)))
         });
         let omission =
             if first.len() < others.len() { budget.take(vec!["  …".into()]) } else { Vec::new() };
@@ -174,10 +191,10 @@ fn fitting_lines(lines: &[String], max_rows: usize, budget: &mut RowBudget) -> V
 /// Allocates rows first to the steps that prove the failure, then to the notes, and then to the steps that led to it.
 fn notes_and_steps(brief: &Brief, budget: &mut RowBudget) -> Vec<String> {
     let steps = &brief.steps[..brief.steps.len().min(STEPS_MAX)];
-    let (facts, causes) = steps.split_at(steps.iter().take_while(|(_, step)| step.is_fact).count());
+    let (facts, earlier_steps) = steps.split_at(steps.iter().take_while(|(_, step)| step.is_fact).count());
     let mut shown = fitting_steps(facts, budget);
-    let notes = budget.part(NOTE_ROWS, 0, |budget| whole_sentences(&brief.notes, budget));
-    shown.extend(fitting_steps(causes, budget));
+    let notes = budget.at_most(NOTE_ROWS, |budget| whole_sentences(&brief.notes, budget));
+    shown.extend(fitting_steps(earlier_steps, budget));
     shown.sort_by_key(|(position, _)| *position);
     notes.into_iter().chain(shown.into_iter().flat_map(|(_, lines)| lines)).collect()
 }
@@ -187,9 +204,9 @@ fn sentences(texts: &[String], budget: &mut RowBudget) -> Vec<String> {
     let Some((first, others)) = texts.split_first() else { return Vec::new() };
     let table = further_lines(first);
     let opening = first.lines().next().unwrap_or_default();
-    let opening = budget.part(usize::MAX, table.len().min(budget.rows() / 2), |budget| {
-        budget.paragraph("  ", 2, opening, usize::MAX)
-    });
+    let reserved_for_table = table.len().min(budget.rows() / 2);
+    let opening = budget
+        .all_but(reserved_for_table, |budget| budget.paragraph(INDENT, INDENT.len(), opening, usize::MAX));
     if opening.is_empty() {
         return opening;
     }
@@ -200,7 +217,7 @@ fn sentences(texts: &[String], budget: &mut RowBudget) -> Vec<String> {
 fn whole_sentences(texts: &[String], budget: &mut RowBudget) -> Vec<String> {
     let lines = |text: &String| {
         let opening = printable(text.lines().next().unwrap_or_default(), usize::MAX);
-        [paragraph("  ", 2, &opening), further_lines(text)].concat()
+        [paragraph(INDENT, INDENT.len(), &opening), further_lines(text)].concat()
     };
     texts.iter().flat_map(|text| budget.take(lines(text))).collect()
 }
@@ -210,17 +227,24 @@ fn further_lines(text: &str) -> Vec<String> {
     lines.filter(|line| !line.is_empty()).map(|line| format!("  {line}")).collect()
 }
 
+/// The lines of each step, with its position in the run, until one doesn't fit.
 fn fitting_steps(steps: &[(usize, ShownStep)], budget: &mut RowBudget) -> Vec<(usize, Vec<String>)> {
-    let lines = |(position, step): &(usize, ShownStep)| {
-        let columns = step.columns();
-        let input = step.message.iter().map(|message| format!("; input: {message}"));
-        let text = step.text.clone() + &String::from_iter(input);
-        let mut lines =
-            budget.take(RowBudget::new(STEP_ROWS).paragraph(&columns, columns.len() + 3, &text, STEP_ROWS));
-        if let Some(first) = lines.first_mut().filter(|_| step.is_fact) {
+    let mut fitting = Vec::new();
+    for (position, step) in steps {
+        let mut lines = budget.take(step_lines(step));
+        let Some(first) = lines.first_mut() else { break };
+        if step.is_fact {
             *first = format!("{BAD}{first}{BAD:#}");
         }
-        (*position, lines)
-    };
-    steps.iter().map(lines).take_while(|(_, lines)| !lines.is_empty()).collect()
+        fitting.push((*position, lines));
+    }
+    fitting
+}
+
+fn step_lines(step: &ShownStep) -> Vec<String> {
+    const HANGING_INDENT: usize = 3;
+    let columns = step.columns();
+    let input = step.message.iter().map(|message| format!("; input: {message}"));
+    let text = step.text.clone() + &String::from_iter(input);
+    RowBudget::new(STEP_ROWS).paragraph(&columns, columns.len() + HANGING_INDENT, &text, STEP_ROWS)
 }

@@ -10,6 +10,8 @@ use seaworthy_log_parsers::printable;
 use seaworthy_search::sweep::{Lists, Summary};
 
 const GAPS_MAX: usize = 3;
+pub(super) const TITLE_ROWS: usize = 1;
+const BULLET: &str = "  - ";
 
 /// The rows that a gap and its remedy get, unless there is room to spare.
 const GAP_ROWS: usize = 3;
@@ -36,7 +38,7 @@ pub(super) fn of_test(summary: &Summary, budget: &mut RowBudget) -> Vec<String> 
 /// The first few `gaps`, below a title that says how many of the `total` are not shown.
 fn lines(gaps: &[Gap], total: usize, budget: &mut RowBudget) -> Vec<String> {
     let gaps = &gaps[..gaps.len().min(if is_quiet() { 1 } else { GAPS_MAX })];
-    let items = budget.part(usize::MAX, 1, |budget| items(gaps, budget));
+    let items = budget.all_but(TITLE_ROWS, |budget| items(gaps, budget));
     let hidden = total.saturating_sub(items.len()) as u64;
     let rest = match (items.len(), hidden) {
         (_, 0) => String::new(),
@@ -53,7 +55,7 @@ fn items(gaps: &[Gap], budget: &mut RowBudget) -> Vec<Vec<String>> {
     for (position, gap) in gaps.iter().enumerate() {
         let reserved_for_later = (gaps.len() - position - 1) * GAP_ROWS;
         let max_rows = budget.rows().saturating_sub(reserved_for_later).max(GAP_ROWS);
-        let item = budget.part(max_rows, 0, |budget| item(gap, budget));
+        let item = budget.at_most(max_rows, |budget| item(gap, budget));
         if item.is_empty() {
             break;
         }
@@ -68,10 +70,13 @@ fn item(Gap { what, remedy }: &Gap, budget: &mut RowBudget) -> Vec<String> {
     let first_sentence = remedy.split_inclusive(". ").next().unwrap_or_default();
     let text = |width, remedy| format!("{}. {}", printable(what, width), printable(remedy, usize::MAX));
     let widths = (WHAT_WIDTH_MIN..=budget.rows() * SCREEN_COLUMNS).rev().step_by(SHORTENING);
-    let texts = [text(usize::MAX, remedy)].into_iter().chain(widths.map(|width| text(width, first_sentence)));
-    match texts.map(|text| paragraph("  - ", 4, &text)).find(|lines| rows_of_all(lines) <= budget.rows()) {
+    let whole = text(usize::MAX, remedy);
+    let shortened = widths.map(|width| text(width, first_sentence));
+    let mut attempts =
+        [whole.clone()].into_iter().chain(shortened).map(|text| paragraph(BULLET, BULLET.len(), &text));
+    match attempts.find(|lines| rows_of_all(lines) <= budget.rows()) {
         Some(lines) => budget.force(lines),
-        None if GAP_ROWS <= budget.rows() => budget.paragraph("  - ", 4, &text(usize::MAX, remedy), GAP_ROWS),
+        None if GAP_ROWS <= budget.rows() => budget.paragraph(BULLET, BULLET.len(), &whole, GAP_ROWS),
         None => Vec::new(),
     }
 }

@@ -48,6 +48,8 @@ const REMARKS_ABOVE_CAUSE: usize = 5;
 /// The maximum number of rows for the sentence that says what the sweep tried.
 const TRIED_ROWS: usize = 2;
 
+const VERDICT_ROWS: usize = 1;
+
 /// The approximate maximum length of the list of faults, in characters.
 const FAULTS_WIDTH: usize = 100;
 
@@ -79,9 +81,9 @@ impl Screen<'_> {
             return [verdict, remarks, causes::lines(&causes, &mut budget)].concat();
         }
         let has_gaps = !self.has_noted_gaps && !summary.not_tested(Lists::Short).is_empty();
-        let tried = budget.part(TRIED_ROWS, usize::from(has_gaps), |budget| tried(description, budget));
-        let remarks =
-            budget.part(usize::MAX, usize::from(has_gaps), |budget| remarks::lines(description, budget));
+        let reserved_for_gaps = if has_gaps { gaps::TITLE_ROWS } else { 0 };
+        let tried = budget.part(TRIED_ROWS, reserved_for_gaps, |budget| tried(description, budget));
+        let remarks = budget.all_but(reserved_for_gaps, |budget| remarks::lines(description, budget));
         let gaps = if has_gaps { gaps::of_sweep(summary, &mut budget) } else { Vec::new() };
         [tried, remarks, gaps, verdict].concat()
     }
@@ -90,7 +92,7 @@ impl Screen<'_> {
 /// Prints a passing sweep's gaps to stderr, because that is the only output that the SDKs' tests show.
 pub(crate) fn note_gaps_for_test(summary: &Summary) {
     let mut budget = PASSED.budget(rows_on_stderr());
-    let lines = budget.part(usize::MAX, TRIED_ROWS + 1, |budget| gaps::of_test(summary, budget));
+    let lines = budget.all_but(TRIED_ROWS + VERDICT_ROWS, |budget| gaps::of_test(summary, budget));
     lines.into_iter().for_each(note);
 }
 
@@ -104,6 +106,7 @@ fn tried(description: &Description<'_>, budget: &mut RowBudget) -> Vec<String> {
         FAULT_KINDS.iter().any(|kind| kind.name() == name && kind.facts().main_from_nodes.is_some())
     };
     let mut faults = Vec::from_iter(CountedAs::Fault.among(&tally.faults).filter(|(_, count)| 0 < *count));
+    // The main kinds come first, and then the most frequent.
     faults.sort_shared_by_key(|(name, count)| (!is_main(name), u64::MAX - count));
     let names =
         Vec::from_iter(faults.iter().map(|(name, _)| fault_name_for(name, description.is_raft).to_owned()));

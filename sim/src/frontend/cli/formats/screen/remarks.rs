@@ -10,13 +10,19 @@ const REMARKS_MAX: usize = 4;
 
 const LINE_ROWS_MAX: usize = 4;
 
+/// The row that says what was left out.
+const FOOTER_ROWS: usize = 1;
+
+/// From this many lines on, a known cause has more than its headline and its command.
+const LINES_WITH_WARNING: usize = 3;
+
 pub(super) fn lines(description: &Description<'_>, budget: &mut RowBudget) -> Vec<String> {
     let remarks = all(description);
     let whole = remarks.concat();
     if rows_of_all(&whole) <= budget.rows() {
         return budget.force(whole);
     }
-    let shown = budget.part(usize::MAX, 1, |budget| first(&remarks, budget));
+    let shown = budget.all_but(FOOTER_ROWS, |budget| first(&remarks, budget));
     let rest = match remarks.len() - shown.len() {
         0 => "--all-rows shows the details".to_owned(),
         more => format!("and {more} more (see --all-rows)"),
@@ -26,24 +32,27 @@ pub(super) fn lines(description: &Description<'_>, budget: &mut RowBudget) -> Ve
 
 /// Each remark is a line, followed by its details. The most important comes first.
 fn all(description: &Description<'_>) -> Vec<Vec<String>> {
-    let mut remarks = Vec::from_iter(
-        description.summary.early_stop().map(|text| vec![format!("{UNSURE}{text}{UNSURE:#}")]),
-    );
+    let mut remarks = Vec::new();
+    if let Some(text) = description.summary.early_stop() {
+        remarks.push(vec![format!("{UNSURE}{text}{UNSURE:#}")]);
+    }
     remarks.extend(human_output::undecided(description));
-    for suspect in description.suspects.iter().filter(|_| description.has_failures()) {
+    // Without failures, the suspects are shown as the causes instead.
+    let suspects = if description.has_failures() { &description.suspects[..] } else { &[] };
+    for suspect in suspects {
         let headline = format!("{UNSURE}suspect, {}:{UNSURE:#} {}", suspect.frequency, suspect.headline);
         let command = suspect.commands.iter().take(1).map(|(_, command)| format!("  {command}"));
         remarks.push([headline].into_iter().chain(command).collect());
     }
     // Without a cause, the handicap is listed among the gaps instead.
     let has_cause = description.has_failures() || !description.suspects.is_empty();
-    let handicap = description.summary.handicap().filter(|_| has_cause);
-    remarks
-        .extend(handicap.map(|gap| vec![format!("{UNSURE}warning:{UNSURE:#} {}. {}", gap.what, gap.remedy)]));
+    if has_cause && let Some(gap) = description.summary.handicap() {
+        remarks.push(vec![format!("{UNSURE}warning:{UNSURE:#} {}. {}", gap.what, gap.remedy)]);
+    }
     // Known causes with a warning about their id have the most lines, and come first. Those that never appeared have
     // the fewest, and come last.
     let mut known = human_output::known_causes(description);
-    known.sort_by_key(|lines| std::cmp::Reverse(lines.len().min(3)));
+    known.sort_by_key(|lines| std::cmp::Reverse(lines.len().min(LINES_WITH_WARNING)));
     remarks.extend(known);
     remarks.extend(human_output::known_suspects(description));
     remarks
@@ -51,8 +60,8 @@ fn all(description: &Description<'_>) -> Vec<Vec<String>> {
 
 /// The first few remarks. All their headlines get rows before any of their details do.
 fn first(remarks: &[Vec<String>], budget: &mut RowBudget) -> Vec<Vec<String>> {
-    let most = LINE_ROWS_MAX.min(budget.rows().div_ceil(2));
-    let headlines = remarks.iter().take(REMARKS_MAX).map(|lines| budget.line(&lines[0], most));
+    let max_rows = LINE_ROWS_MAX.min(budget.rows().div_ceil(2));
+    let headlines = remarks.iter().take(REMARKS_MAX).map(|lines| budget.line(&lines[0], max_rows));
     let mut shown = Vec::from_iter(headlines.take_while(|lines| !lines.is_empty()));
     for (lines, remark) in shown.iter_mut().zip(remarks) {
         // A detail may be a command, which is useless unless it is whole.

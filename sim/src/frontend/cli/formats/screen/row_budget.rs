@@ -31,6 +31,16 @@ impl RowBudget {
         if rows_of_all(&lines) <= self.rows { self.force(lines) } else { Vec::new() }
     }
 
+    /// Lets `fill` use up to `max_rows` rows.
+    pub(super) fn at_most<T>(&mut self, max_rows: usize, fill: impl FnOnce(&mut Self) -> T) -> T {
+        self.part(max_rows, 0, fill)
+    }
+
+    /// Lets `fill` use all rows but `reserved`, which are left for later.
+    pub(super) fn all_but<T>(&mut self, reserved: usize, fill: impl FnOnce(&mut Self) -> T) -> T {
+        self.part(usize::MAX, reserved, fill)
+    }
+
     /// Lets `fill` use up to `max_rows` rows, while leaving at least `reserved` rows for later.
     pub(super) fn part<T>(
         &mut self,
@@ -65,7 +75,8 @@ impl RowBudget {
         let widths = (1..=rows * SCREEN_COLUMNS).rev().step_by(SHORTENING);
         let text = printable(text, usize::MAX);
         let mut attempts = widths.map(|width| paragraph(start, indent, &clipped(&text, width)));
-        attempts.find(|lines| rows_of_all(lines) <= rows).map_or_else(Vec::new, |lines| self.force(lines))
+        let fitting = attempts.find(|lines| rows_of_all(lines) <= rows);
+        self.force(fitting.unwrap_or_default())
     }
 }
 

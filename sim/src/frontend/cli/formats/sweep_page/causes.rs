@@ -44,13 +44,13 @@ fn percent_encoded(name: &OsStr) -> String {
     name.as_encoded_bytes().iter().map(encoded).collect()
 }
 
-/// Returns the section's HTML, and the number of causes in it. `numbers` gives the number of runs before each failure.
-pub(super) fn section(page: &SweepPage<'_>, links: &[Link], numbers: Option<&[u64]>) -> (String, usize) {
+/// Returns the section's HTML, and the number of causes in it. `runs_before` gives the number of runs before each failure.
+pub(super) fn section(page: &SweepPage<'_>, links: &[Link], runs_before: Option<&[u64]>) -> (String, usize) {
     if page.causes.is_empty() {
         return (String::new(), 0);
     }
-    let articles =
-        (0..page.causes.len().min(CAUSES_MAX)).map(|cause| article(page, cause, links.get(cause), numbers));
+    let articles = (0..page.causes.len().min(CAUSES_MAX))
+        .map(|cause| article(page, cause, links.get(cause), runs_before));
     let (articles, shown) = first_within(BYTES_MAX, articles);
     let others = left_out(page.causes.len() - shown);
     let title = if page.summary.known_causes.is_empty() { "Causes" } else { "New causes" };
@@ -87,24 +87,32 @@ fn title(page: &SweepPage<'_>, position: usize) -> String {
     )
 }
 
-fn article(page: &SweepPage<'_>, position: usize, link: Option<&Link>, numbers: Option<&[u64]>) -> String {
+fn article(
+    page: &SweepPage<'_>,
+    position: usize,
+    link: Option<&Link>,
+    runs_before: Option<&[u64]>,
+) -> String {
     let summary = page.summary;
     let failures = &page.causes[position].failures;
-    let smallest = &summary.failures[failures[0]];
-    let first = failures.iter().min_by_key(|failure| (numbers.map(|numbers| numbers[**failure]), **failure));
-    let first = *first.expect("a cause has a failure");
-    let place = numbers
-        .map_or_else(String::new, |numbers| format!(", run {} of the sweep", grouped(numbers[first] + 1)));
+    let shortest = &summary.failures[failures[0]];
+    let order_in_sweep = |failure: usize| (runs_before.map(|counts| counts[failure]), failure);
+    let first = failures.iter().copied().min_by_key(|failure| order_in_sweep(*failure));
+    let first = first.expect("a cause has a failure");
+    let place = match runs_before {
+        Some(counts) => format!(", run {} of the sweep", grouped(counts[first] + 1)),
+        None => String::new(),
+    };
     let first = &summary.failures[first];
     let steps =
-        summary.steps_of(smallest).map_or_else(String::new, |steps| format!(", {}", counted(steps, "step")));
+        summary.steps_of(shortest).map_or_else(String::new, |steps| format!(", {}", counted(steps, "step")));
     let link = link.map_or_else(String::new, |Link { address, has_timeline }| {
         format!(
             " <a class=\"page\" href=\"{address}\">Open its {}</a>",
             if *has_timeline { "timeline" } else { "report" }
         )
     });
-    let report = summary.explanation_of(smallest).map_or_else(String::new, |text| {
+    let report = summary.explanation_of(shortest).map_or_else(String::new, |text| {
         format!(
             "<details><summary>The steps that led to it</summary><pre>{}</pre></details>\n",
             Text(text, REPORT_MAX)
@@ -126,7 +134,7 @@ fn article(page: &SweepPage<'_>, position: usize, link: Option<&Link>, numbers: 
          <dt>First run</dt><dd class=\"first\">{}{place}<pre>{}</pre></dd>\n</dl>{}</article>\n",
         position + 1,
         title(page, position),
-        run_name(smallest),
+        run_name(shortest),
         run_name(first),
         command(&command_by_seed(page.program, first)),
         all_runs(page, failures),

@@ -20,8 +20,9 @@ pub(super) struct Text<'a>(pub(super) &'a str, pub(super) usize);
 
 impl fmt::Display for Text<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let mut characters = self.0.chars();
-        for character in characters.by_ref().take(self.1) {
+        let Self(text, max_length) = *self;
+        let mut characters = text.chars();
+        for character in characters.by_ref().take(max_length) {
             match character {
                 '&' => f.write_str("&amp;"),
                 '<' => f.write_str("&lt;"),
@@ -31,7 +32,8 @@ impl fmt::Display for Text<'_> {
                 _ => f.write_char(printable_character(character)),
             }?;
         }
-        characters.next().map_or(Ok(()), |_| f.write_char('…'))
+        let is_cut = characters.next().is_some();
+        if is_cut { f.write_char('…') } else { Ok(()) }
     }
 }
 
@@ -41,17 +43,24 @@ pub(super) struct Prose<'a>(pub(super) &'a str, pub(super) usize);
 
 impl fmt::Display for Prose<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let escaped = Text(self.0, self.1).to_string();
+        let Self(text, max_length) = *self;
+        let escaped = Text(text, max_length).to_string();
         let mut rest = &*escaped;
         while let Some((before, after)) = rest.split_once('`') {
             let preceding = &escaped[..escaped.len() - after.len() - 1];
-            let may_open = preceding.is_empty() || preceding.ends_with([' ', '\n', '(']);
-            let is_closed =
-                |(code, next): &(&str, &str)| !code.is_empty() && !next.starts_with(char::is_alphanumeric);
-            rest = match after.split_once('`').filter(|parts| may_open && is_closed(parts)) {
-                Some((code, next)) => write!(f, "{before}<code>{code}</code>").map(|()| next)?,
-                None => write!(f, "{before}`").map(|()| after)?,
-            };
+            // Code must begin at the start of a word, and end at the end of one. Any other backtick stays as it is.
+            let begins_word = preceding.is_empty() || preceding.ends_with([' ', '\n', '(']);
+            if begins_word
+                && let Some((code, next)) = after.split_once('`')
+                && !code.is_empty()
+                && !next.starts_with(char::is_alphanumeric)
+            {
+                write!(f, "{before}<code>{code}</code>")?;
+                rest = next;
+            } else {
+                write!(f, "{before}`")?;
+                rest = after;
+            }
         }
         f.write_str(rest)
     }

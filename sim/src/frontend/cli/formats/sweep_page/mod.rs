@@ -40,8 +40,8 @@ impl SweepPage<'_> {
     pub(crate) fn text(&self, links: &[Link]) -> String {
         let summary = self.summary;
         let description = &Description::with_program(summary, self.program);
-        let numbers = self.numbers_of_failures();
-        let (causes, shown) = causes::section(self, links, numbers.as_deref());
+        let runs_before = self.runs_before_failures();
+        let (causes, shown) = causes::section(self, links, runs_before.as_deref());
         let mut sections = Sections::new();
         let findings = sections.markup(&[
             problems::hidden_failures(description),
@@ -49,8 +49,8 @@ impl SweepPage<'_> {
             gaps::of_sweep(summary),
             problems::known_causes(description),
         ]);
-        let plot =
-            numbers.map_or_else(String::new, |numbers| plot::section(self, description, &numbers, shown));
+        let plot = runs_before
+            .map_or_else(String::new, |runs_before| plot::section(self, description, &runs_before, shown));
         let details = sections.markup(&[
             problems::undecided(description),
             application::tests_of_sweep(summary),
@@ -83,10 +83,10 @@ impl SweepPage<'_> {
     }
 
     /// For each failure, the number of runs before it. Returns `None` for shards from a release that didn't record this.
-    fn numbers_of_failures(&self) -> Option<Vec<u64>> {
-        let numbers =
+    fn runs_before_failures(&self) -> Option<Vec<u64>> {
+        let runs_before =
             Vec::from_iter(self.summary.scenarios.iter().flat_map(|figures| &figures.failed_runs).copied());
-        (numbers.len() == self.summary.failures.len()).then_some(numbers)
+        (runs_before.len() == self.summary.failures.len()).then_some(runs_before)
     }
 
     fn header(&self, description: &Description<'_>) -> String {

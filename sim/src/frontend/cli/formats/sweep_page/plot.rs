@@ -18,6 +18,38 @@ const NUMBERED_MAX: usize = 8;
 /// The minimum number of runs for an estimate of what more runs would find.
 const ESTIMATE_RUNS_MIN: u64 = 30;
 
+/// The axis gets fewer intervals than this.
+const INTERVALS_LIMIT: u64 = 8;
+
+// Sizes and distances in pixels. The position of a text is that of its baseline.
+const TITLE_ABOVE_PANEL: u64 = 14;
+const BASELINE_BELOW_CENTRE: u64 = 4;
+const TICK_LENGTH: u64 = 5;
+const LABEL_BELOW_AXIS: u64 = 18;
+const NUMBERED_DOT_RADIUS: u64 = 8;
+const PLAIN_DOT_RADIUS: u64 = 3;
+/// A single failure must be visible beside thousands.
+const BAR_HEIGHT_MIN: u64 = 2;
+
+// Parts of `WIDTH`.
+const BAR_SLOT_MIN: u64 = 6;
+const BAR_GAP: u64 = 1;
+
+/// The first appearance of a cause.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Discovery {
+    /// The number of the run, counting from 1.
+    run: u64,
+    /// The index of the cause.
+    cause: usize,
+}
+
+struct Point {
+    x: u64,
+    y: u64,
+}
+
+/// One of the two charts, which share their horizontal axis.
 struct Panel {
     bottom: u64,
     height: u64,
@@ -34,11 +66,11 @@ impl Panel {
             let y = self.y(value, top);
             format!(
                 "<line class=\"grid\" x2=\"100%\" y1=\"{y}\" y2=\"{y}\"/><text class=\"end\" x=\"-10\" y=\"{}\">{}</text>\n",
-                y + 4,
+                y + BASELINE_BELOW_CENTRE,
                 grouped(value)
             )
         };
-        let y = self.bottom - self.height - 14;
+        let y = self.bottom - self.height - TITLE_ABOVE_PANEL;
         format!("<text class=\"title\" y=\"{y}\">{title}</text>\n{}{}", level(0), level(top.max(1)))
     }
 }
@@ -53,31 +85,31 @@ fn percent(x: u64) -> String {
     format!("{}.{}%", x / 10, x % 10)
 }
 
-/// Renders the section. `numbers` gives the number of runs before each failure, and the page shows the first `shown` causes.
+/// Renders the section. `runs_before` gives the number of runs before each failure, and the page shows the first `shown` causes.
 pub(super) fn section(
     page: &SweepPage<'_>,
     description: &Description<'_>,
-    numbers: &[u64],
+    runs_before: &[u64],
     shown: usize,
 ) -> String {
     let runs = page.summary.tally.runs;
     if runs == 0 {
         return String::new();
     }
-    let first_run = |failures: &[usize]| failures.iter().map(|failure| numbers[*failure] + 1).min();
-    let mut firsts =
-        Vec::from_iter(page.causes.iter().filter_map(|cause| first_run(&cause.failures)).zip(0..));
-    firsts.sort_shared();
-    let chart = match numbers {
+    let first_run = |failures: &[usize]| failures.iter().map(|failure| runs_before[*failure] + 1).min();
+    let first_runs = page.causes.iter().filter_map(|cause| first_run(&cause.failures));
+    let mut discoveries = Vec::from_iter(first_runs.enumerate().map(|(cause, run)| Discovery { run, cause }));
+    discoveries.sort_shared();
+    let chart = match runs_before {
         [] => String::new(),
         _ => format!(
             "<svg height=\"300\" role=\"group\" aria-label=\"New causes and failures over the runs\">\n{}{}{}</svg>",
             axis(runs),
-            bars(numbers, runs),
-            steps(page, &firsts, shown),
+            bars(runs_before, runs),
+            steps(page, &discoveries, shown),
         ),
     };
-    let outlook = outlook(page, description.is_raft, firsts.last().map(|(run, _)| *run));
+    let outlook = outlook(page, description.is_raft, discoveries.last().map(|discovery| discovery.run));
     format!("<section id=\"plot\"><h2>Would more runs help?</h2>\n<p>{outlook}</p>\n{chart}</section>\n")
 }
 
@@ -115,7 +147,8 @@ fn outlook(page: &SweepPage<'_>, is_raft: bool, last: Option<u64>) -> String {
             counted(rare, "cause")
         ),
     };
-    let has_few_failures = 10 * tally.failed() < tally.runs;
+    const RUNS_PER_RARE_FAILURE: u64 = 10;
+    let has_few_failures = RUNS_PER_RARE_FAILURE * tally.failed() < tally.runs;
     let is_complete = page.summary.planned <= tally.runs;
     let hidden = if has_few_failures && is_complete {
         ""
@@ -131,15 +164,16 @@ fn outlook(page: &SweepPage<'_>, is_raft: bool, last: Option<u64>) -> String {
 }
 
 fn axis(runs: u64) -> String {
-    let mut round = (0..19).flat_map(|power| [1, 2, 5].map(|digit| digit * 10_u64.pow(power)));
-    let step = round.find(|step| runs / step < 8).unwrap_or(runs);
+    let powers_of_ten = (0..u64::MAX.ilog10()).map(|exponent| 10_u64.pow(exponent));
+    let mut round_numbers = powers_of_ten.flat_map(|power| [power, 2 * power, 5 * power]);
+    let step = round_numbers.find(|step| runs / step < INTERVALS_LIMIT).unwrap_or(runs);
     let tick = |run: u64| {
         let x = percent(scaled(run, runs, WIDTH));
         let y = FAILURES.bottom;
         format!(
             "<g class=\"tick\"><line class=\"grid\" x1=\"{x}\" x2=\"{x}\" y1=\"{y}\" y2=\"{}\"/><text x=\"{x}\" y=\"{}\">{}</text></g>\n",
-            y + 5,
-            y + 18,
+            y + TICK_LENGTH,
+            y + LABEL_BELOW_AXIS,
             grouped(run)
         )
     };
@@ -147,65 +181,80 @@ fn axis(runs: u64) -> String {
     (0..=runs / step).map(|count| tick(count * step)).chain([title]).collect()
 }
 
-fn bars(numbers: &[u64], runs: u64) -> String {
-    let size = runs.div_ceil(BARS_MAX);
-    let mut counts = vec![0; runs.div_ceil(size) as usize];
-    numbers.iter().for_each(|number| counts[(number / size) as usize] += 1);
+/// Draws the histogram of failures.
+fn bars(runs_before: &[u64], runs: u64) -> String {
+    let runs_per_bar = runs.div_ceil(BARS_MAX);
+    let mut counts = vec![0; runs.div_ceil(runs_per_bar) as usize];
+    for run in runs_before {
+        counts[(run / runs_per_bar) as usize] += 1;
+    }
     let top = counts.iter().copied().max().unwrap_or(0);
     let bar = |(position, count): (u64, &u64)| {
-        let start = position * size;
-        let end = runs.min(start + size);
+        let start = position * runs_per_bar;
+        let end = runs.min(start + runs_per_bar);
         let left = scaled(start, runs, WIDTH);
         let right = scaled(end, runs, WIDTH);
-        // A single failure must be visible beside thousands.
-        let height = scaled(*count, top, FAILURES.height).max(2);
+        let height = scaled(*count, top, FAILURES.height).max(BAR_HEIGHT_MIN);
         format!(
             "<rect x=\"{}\" y=\"{}\" width=\"{}\" height=\"{height}\"><title>runs {} to {}: {} failed</title></rect>\n",
             percent(left),
             FAILURES.bottom - height,
-            percent((right - left).max(6) - 1),
+            percent((right - left).max(BAR_SLOT_MIN) - BAR_GAP),
             grouped(start + 1),
             grouped(end),
             grouped(*count),
         )
     };
-    let title =
-        if size == 1 { "Failed runs".to_owned() } else { format!("Failures per {}", counted(size, "run")) };
+    let title = if runs_per_bar == 1 {
+        "Failed runs".to_owned()
+    } else {
+        format!("Failures per {}", counted(runs_per_bar, "run"))
+    };
     FAILURES.frame(&title, top)
         + &String::from_iter((0..).zip(&counts).filter(|(_, count)| 0 < **count).map(bar))
 }
 
-/// Draws the step chart of causes. `firsts` holds each cause's first run and its index, sorted by run.
-fn steps(page: &SweepPage<'_>, firsts: &[(u64, usize)], shown: usize) -> String {
+/// Draws the step chart of causes. `discoveries` must be sorted by run.
+fn steps(page: &SweepPage<'_>, discoveries: &[Discovery], shown: usize) -> String {
     let runs = page.summary.tally.runs;
-    let top = firsts.len() as u64;
+    let top = discoveries.len() as u64;
     // Each run covers a segment of the axis, and its point is in the middle of that segment.
-    let point = |(count, (run, _)): (u64, &(u64, usize))| {
-        (scaled(2 * run - 1, 2 * runs, WIDTH), CAUSES.y(count, top))
-    };
-    let points = Vec::from_iter((1..).zip(firsts).map(point));
-    let columns = points.chunk_by(|one, next| one.0 == next.0).filter_map(<[_]>::last);
-    let line = String::from_iter(columns.map(|(x, y)| format!("H{x}V{y}")));
-    let dot = |((x, y), (run, position)): (&(u64, u64), &(u64, usize))| {
-        let x = percent(*x);
-        let title = page.causes[*position].title();
-        let name = Text(&title, NAME_MAX);
-        let run = grouped(*run);
-        let number = position + 1;
-        let (radius, label) = if firsts.len() <= NUMBERED_MAX {
-            (8, format!("<text x=\"{x}\" y=\"{}\">{number}</text>", y + 4))
-        } else {
-            (3, String::new())
-        };
-        format!(
-            "<a href=\"#cause-{number}\"><title>{number}. {name}, first in run {run}</title>\
-             <circle cx=\"{x}\" cy=\"{y}\" r=\"{radius}\"/>{label}</a>\n"
-        )
-    };
+    let middle_of = |run: u64| scaled(2 * run - 1, 2 * runs, WIDTH);
+    let points = Vec::from_iter(
+        (1..)
+            .zip(discoveries)
+            .map(|(count, discovery)| Point { x: middle_of(discovery.run), y: CAUSES.y(count, top) }),
+    );
+    // Of the points in one column, the line only needs the highest.
+    let corners = points.chunk_by(|one, next| one.x == next.x).filter_map(<[_]>::last);
+    let line = String::from_iter(corners.map(|Point { x, y }| format!("H{x}V{y}")));
+    let is_numbered = discoveries.len() <= NUMBERED_MAX;
+    let with_article = points.iter().zip(discoveries).filter(|(_, discovery)| discovery.cause < shown);
+    let dots =
+        String::from_iter(with_article.map(|(point, discovery)| dot(page, point, *discovery, is_numbered)));
     format!(
         "{}<svg viewBox=\"0 0 {WIDTH} 300\" preserveAspectRatio=\"none\"><path class=\"steps\" d=\"M0 {}{line}H{WIDTH}\"/></svg>\n{}",
         CAUSES.frame("Causes found so far", top),
         CAUSES.bottom,
-        String::from_iter(points.iter().zip(firsts).filter(|(_, (_, position))| *position < shown).map(dot)),
+        dots,
+    )
+}
+
+/// Draws the dot that marks a discovery, and links to its cause.
+fn dot(page: &SweepPage<'_>, point: &Point, discovery: Discovery, is_numbered: bool) -> String {
+    let x = percent(point.x);
+    let y = point.y;
+    let title = page.causes[discovery.cause].title();
+    let name = Text(&title, NAME_MAX);
+    let run = grouped(discovery.run);
+    let number = discovery.cause + 1;
+    let (radius, label) = if is_numbered {
+        (NUMBERED_DOT_RADIUS, format!("<text x=\"{x}\" y=\"{}\">{number}</text>", y + BASELINE_BELOW_CENTRE))
+    } else {
+        (PLAIN_DOT_RADIUS, String::new())
+    };
+    format!(
+        "<a href=\"#cause-{number}\"><title>{number}. {name}, first in run {run}</title>\
+         <circle cx=\"{x}\" cy=\"{y}\" r=\"{radius}\"/>{label}</a>\n"
     )
 }

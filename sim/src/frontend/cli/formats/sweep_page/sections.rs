@@ -54,9 +54,11 @@ impl Sections {
         match content {
             Content::Text(text) => format!("<p>{label} {}</p>", Text(text, REPORT_MAX)),
             Content::Prose(text) => format!("<p>{label} {}</p>", Prose(text, REPORT_MAX)),
-            Content::Counts(notation, counts) => {
-                self.list("<ul class=\"counts\">", counts.iter().map(|it| count(*notation, it)), "</ul>")
-            }
+            Content::Counts(notation, counts) => self.list(
+                "<ul class=\"counts\">",
+                counts.iter().map(|entry| count(*notation, entry)),
+                "</ul>",
+            ),
             Content::List(items) => self.list("<ul class=\"items\">", items.iter().map(item), "</ul>"),
             Content::Problems(problems) => {
                 self.list("<ol class=\"items\">", problems.iter().map(problem), "</ol>")
@@ -73,7 +75,7 @@ impl Sections {
             format!("<th{}>{}</th>", attribute("class", class_of_column(*column)), Text(heading, NAME_MAX))
         };
         let row = |cells: &Vec<Cell>| {
-            let cells = cells.iter().zip(columns).map(|(it, (_, column))| cell(it, *column));
+            let cells = cells.iter().zip(columns).map(|(content, (_, column))| cell(content, *column));
             format!("<tr>{}</tr>\n", String::from_iter(cells))
         };
         let start = format!(

@@ -18,7 +18,7 @@ use std::io;
 const COLUMNS: usize = 80;
 
 /// How much further than its label a block's content is indented.
-const STEP: usize = 2;
+const INDENT_STEP: usize = 2;
 
 /// Indented rows of counts have labels of this width, so that their counts line up.
 const LABEL_WIDTH: usize = 10;
@@ -37,7 +37,7 @@ pub(crate) struct Layout {
 
 impl Layout {
     pub(crate) const WHOLE: Self = Self { indent: 0, max_entries: usize::MAX, option_for_all: "" };
-    pub(crate) const INDENTED: Self = Self { indent: STEP, ..Self::WHOLE };
+    pub(crate) const INDENTED: Self = Self { indent: INDENT_STEP, ..Self::WHOLE };
 
     pub(crate) fn at_most(self, max_entries: usize, option_for_all: &'static str) -> Self {
         Self { max_entries, option_for_all, ..self }
@@ -87,7 +87,7 @@ impl Layout {
     }
 
     fn deeper(self) -> Self {
-        Self { indent: self.indent + STEP, ..self }
+        Self { indent: self.indent + INDENT_STEP, ..self }
     }
 
     fn margin(self) -> String {
@@ -95,7 +95,7 @@ impl Layout {
     }
 
     /// The entries to show and, if there are more, a note that says how many.
-    fn first<T>(self, entries: &[T]) -> (&[T], Option<String>) {
+    fn limited<T>(self, entries: &[T]) -> (&[T], Option<String>) {
         let (shown, others) = entries.split_at(entries.len().min(self.max_entries));
         let more = format!("and {} more (see {})", grouped(others.len() as u64), self.option_for_all);
         (shown, (!others.is_empty()).then_some(more))
@@ -106,7 +106,7 @@ impl Layout {
         if label.is_empty() {
             return wrapped(&self.margin(), words, self.indent, COLUMNS);
         }
-        self.labelled(style, label, words, self.indent + STEP)
+        self.labelled(style, label, words, self.indent + INDENT_STEP)
     }
 
     fn counts(self, style: Style, label: &str, notation: Notation, counts: &[(String, u64)]) -> Vec<String> {
@@ -118,9 +118,13 @@ impl Layout {
                 Notation::OnlyNames => name,
             }
         };
-        let (shown, more) = self.first(counts);
+        let (shown, more) = self.limited(counts);
         let mut entries = Vec::from_iter(shown.iter().map(entry).chain(more));
-        entries.iter_mut().rev().skip(1).for_each(|entry| entry.push_str(", "));
+        if let Some((_, all_but_last)) = entries.split_last_mut() {
+            for entry in all_but_last {
+                entry.push_str(", ");
+            }
+        }
         let width = if self.indent == 0 { 0 } else { LABEL_WIDTH };
         let label = format!("{label:width$}");
         self.labelled(style, &label, entries.iter().map(String::as_str), self.indent + label.len() + 1)
@@ -141,7 +145,7 @@ impl Layout {
     }
 
     fn list(self, items: &[Item]) -> Vec<String> {
-        let (shown, more) = self.first(items);
+        let (shown, more) = self.limited(items);
         let more = more.map(|text| self.margin() + &text);
         shown.iter().flat_map(|item| self.item(item)).chain(more).collect()
     }
@@ -166,7 +170,7 @@ impl Layout {
 
     /// The rows of a table without its headings, for a table that has a label instead.
     fn rows(self, table: &Table) -> Vec<String> {
-        let (shown, more) = self.first(&table.rows);
+        let (shown, more) = self.limited(&table.rows);
         let lines = table::without_headings(table, shown).into_iter().chain(more);
         lines.map(|line| self.margin() + &line).collect()
     }

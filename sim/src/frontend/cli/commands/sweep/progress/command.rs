@@ -31,7 +31,7 @@ impl TestedSystem {
     pub(crate) fn of(linked: &Simulator, arguments: &Arguments) -> Self {
         let new = &arguments.system.system;
         let old = &arguments.system.upgrade_from;
-        // A wrapper that builds the system may pass another path each time.
+        // Prefer the command of a wrapper that builds the system, because it may pass another path each time.
         let wrapper = std::env::var("SEAWORTHY_SYSTEM_COMMAND").ok().filter(|command| !command.is_empty());
         let system = match (wrapper, new) {
             (Some(wrapper), _) => wrapper,
@@ -73,6 +73,7 @@ impl SweepCommand {
             all_rows: _,
             count_failures: _,
         } = arguments;
+        // Each option becomes its name and its text. The text is empty if the option is not set.
         let flag =
             |name: &'static str, is_set: bool| (name, if is_set { name.to_owned() } else { String::new() });
         let with_value = |name: &'static str, value: Option<String>| {
@@ -113,10 +114,10 @@ impl SweepCommand {
     pub(super) fn differences_of(&self, other: &Self) -> Vec<String> {
         let names = BTreeSet::from_iter(self.options.keys().chain(other.options.keys()));
         let mut pairs = Vec::from_iter(
-            names.into_iter().map(|name| [self, other].map(|it| it.options.get(name).cloned())),
+            names.into_iter().map(|name| [self, other].map(|command| command.options.get(name).cloned())),
         );
         if self.shard.map(Shard::count) != other.shard.map(Shard::count) {
-            pairs.push([self, other].map(|it| it.shard.map(|shard| format!("--shard {shard}"))));
+            pairs.push([self, other].map(|command| command.shard.map(|shard| format!("--shard {shard}"))));
         }
         let shorten = |text: Option<String>| text.map(|text| printable(&text, OPTION_MAX));
         let phrase = |pair: [Option<String>; 2]| match pair.map(shorten) {

@@ -27,7 +27,10 @@ const EXTENSION: &str = "sweep";
 /// Raise this whenever an older version would misread a new file. Files in every earlier format must still be read.
 const FORMAT: u32 = 1;
 
-/// The worker of a killed process takes a moment to notice, and holds the lock until then.
+/// The maximum length of a version in a message, in characters.
+const VERSION_LENGTH_MAX: usize = 40;
+
+/// We try the lock several times, because the worker of a killed process holds it until it notices the kill.
 const LOCK_ATTEMPTS: u32 = 20;
 const LOCK_PAUSE: Duration = Duration::from_millis(50);
 
@@ -80,8 +83,9 @@ impl ProgressFile {
     pub(crate) fn of(tested: &TestedSystem, arguments: &SweepArguments) -> Self {
         let command = SweepCommand::of(tested, arguments);
         let folder = arguments.outcome.out.join(PROGRESS_FOLDER);
-        let [own, former] = [&command, &command.with_former_branch_flag()]
-            .map(|it| folder.join(it.key()).with_extension(EXTENSION));
+        let path_of = |command: &SweepCommand| folder.join(command.key()).with_extension(EXTENSION);
+        let own = path_of(&command);
+        let former = path_of(&command.with_former_branch_flag());
         let path = if !own.exists() && former.exists() { former } else { own };
         Self { path, command, lock: None, created_folders: Vec::new() }
     }
@@ -117,8 +121,10 @@ impl ProgressFile {
                 Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
                 file => file?,
             };
-            // Some network file systems have no locks, and saving without one is better than not saving.
-            if !matches!(file.try_lock(), Err(TryLockError::WouldBlock)) {
+            // Any other error counts as success: some network file systems have no locks, and saving without one is better
+            // than not saving.
+            let is_taken = matches!(file.try_lock(), Err(TryLockError::WouldBlock));
+            if !is_taken {
                 self.lock = Some(file);
                 return Ok(());
             }
@@ -194,7 +200,9 @@ impl Drop for ProgressFile {
             let _ = fs::remove_file(self.path.with_extension("lock"));
             self.lock = None;
             let _ = fs::remove_dir(self.folder());
-            self.created_folders.iter().for_each(|folder| drop(fs::remove_dir(folder)));
+            for folder in &self.created_folders {
+                let _ = fs::remove_dir(folder);
+            }
         }
     }
 }
@@ -221,7 +229,7 @@ fn parse(bytes: &[u8]) -> Result<SavedSweep, String> {
     let first = lines.next().unwrap_or_default();
     let damaged = |error: serde_json::Error| format!("it is damaged: {error}");
     let writer: Writer = serde_json::from_slice(first).map_err(damaged)?;
-    let version = printable(&writer.version, 40);
+    let version = printable(&writer.version, VERSION_LENGTH_MAX);
     if FORMAT < writer.format {
         return Err(format!(
             "Seaworthy {version} wrote it in format {}, which needs a newer version",

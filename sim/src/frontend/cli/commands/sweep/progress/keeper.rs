@@ -17,7 +17,7 @@ use std::time::{Duration, Instant};
 const INTERVAL_MIN: Duration = Duration::from_secs(5);
 
 /// The file grows with the runs, so after a save we wait at least this many times as long as the save took.
-const PAUSE_IN_SAVES: u32 = 50;
+const PAUSE_IN_SAVE_TIMES: u32 = 50;
 
 /// An environment variable for tests. It makes a sweep save after every N runs, instead of by the clock.
 const RUNS_PER_SAVE: &str = "SEAWORTHY_RUNS_PER_SAVE";
@@ -38,8 +38,7 @@ pub(crate) struct ProgressKeeper<'a> {
     keeps_result: bool,
     next_save: Instant,
     runs_per_save: Option<NonZeroU64>,
-    /// Whether this process has locked the file.
-    is_prepared: bool,
+    has_locked_file: bool,
     content: Content,
     has_warned: bool,
     /// `None` until the last save.
@@ -81,7 +80,7 @@ impl<'a> ProgressKeeper<'a> {
             keeps_result,
             next_save: Instant::now() + INTERVAL_MIN,
             runs_per_save: std::env::var(RUNS_PER_SAVE).ok().and_then(|runs| runs.parse().ok()),
-            is_prepared: false,
+            has_locked_file: false,
             content: Content::Nothing,
             has_warned: false,
             ending: None,
@@ -153,16 +152,20 @@ impl<'a> ProgressKeeper<'a> {
         if self.simulator.system().is_file() {
             return None;
         }
+        let source = source_in(self.batches, argument)?;
         // A system that shares state between runs may differ anyway, and its executable has already been compared.
-        let source = source_in(self.batches, argument).filter(|_| !shares_state(self.simulator))?;
+        if shares_state(self.simulator) {
+            return None;
+        }
         let outcome = run_seed(source, *seed, None, &|scenario, seed| self.simulator.run(scenario, seed));
         let is_same = matches!(&outcome, Outcome::Finished(report) if report.fingerprint == fingerprint.0 && !report.fails());
-        (!is_same && !is_interrupted()).then(|| {
-            format!(
-                "{argument} seed {seed} now gives another run. The cause may be a file that the system reads, its \
-                 environment, the processor, or another build of Seaworthy."
-            )
-        })
+        if is_same || is_interrupted() {
+            return None;
+        }
+        Some(format!(
+            "{argument} seed {seed} now gives another run. The cause may be a file that the system reads, its \
+             environment, the processor, or another build of Seaworthy."
+        ))
     }
 
     pub(crate) fn save_if_due(&mut self, runs: u64, snapshot: Snapshot<'_>) {
@@ -178,11 +181,14 @@ impl<'a> ProgressKeeper<'a> {
     /// Saves the final progress. Later calls do nothing. A long sweep is saved even if it is complete, because its report
     /// can take minutes.
     pub(crate) fn save_last(&mut self, ending: Ending, snapshot: Snapshot<'_>) {
-        if self.ending.is_none() {
-            self.ending = Some(ending);
-            if ending == Ending::Stopped || self.keeps_result || self.is_prepared {
-                self.save(snapshot);
-            }
+        if self.ending.is_some() {
+            return;
+        }
+        self.ending = Some(ending);
+        // The lock is taken at the first save, which a short sweep never reaches.
+        let is_long = self.has_locked_file;
+        if ending == Ending::Stopped || self.keeps_result || is_long {
+            self.save(snapshot);
         }
     }
 
@@ -196,7 +202,7 @@ impl<'a> ProgressKeeper<'a> {
 
     /// Once the result is printed, removes progress that nobody needs.
     pub(crate) fn close(self) {
-        // The user may want to continue a long sweep with a higher `--max-failures`.
+        // Keep a long sweep's progress, because the user may want to continue it with a higher `--max-failures`.
         let is_long = || self.file.header().is_some_and(|header| WORTH_KEEPING <= header.wall_time);
         let is_done = matches!((self.ending, self.content), (Some(Ending::Complete), Content::Own(_)));
         if is_done && !self.keeps_result && !is_interrupted() && !is_long() {
@@ -225,8 +231,9 @@ impl<'a> ProgressKeeper<'a> {
     fn save(&mut self, snapshot: Snapshot<'_>) {
         self.next_save = Instant::now() + INTERVAL_MIN;
         if let Err(why) = self.try_to_save(snapshot)
-            && !std::mem::replace(&mut self.has_warned, true)
+            && !self.has_warned
         {
+            self.has_warned = true;
             stderr_line!(
                 "{UNSURE}warning:{UNSURE:#} cannot save the progress for --resume in {}: {why}. The sweep goes on.",
                 self.file.name()
@@ -241,12 +248,14 @@ impl<'a> ProgressKeeper<'a> {
         if count == 0 {
             return Ok(());
         }
-        if !self.is_prepared {
-            self.prepare(&runs)?;
+        if !self.has_locked_file {
+            self.lock_file(&runs)?;
+            // Only the first save takes the lock, so its time must not lengthen the pause.
             started = Instant::now();
         }
         let mut written = Ok(());
-        if !matches!(self.content, Content::Ahead(earlier) if count < earlier) {
+        let is_file_ahead = matches!(self.content, Content::Ahead(earlier) if count < earlier);
+        if !is_file_ahead {
             self.setup.programs = tested_programs(self.simulator.system());
             let saved = SavedSweep { other_version: None, setup: self.setup.clone(), runs };
             written = self.file.write(&saved, self.ending == Some(Ending::Complete));
@@ -254,22 +263,22 @@ impl<'a> ProgressKeeper<'a> {
                 self.content = Content::Own(count);
             }
         }
-        self.next_save = Instant::now() + INTERVAL_MIN.max(started.elapsed() * PAUSE_IN_SAVES);
+        self.next_save = Instant::now() + INTERVAL_MIN.max(started.elapsed() * PAUSE_IN_SAVE_TIMES);
         written.map_err(|error| error.to_string())
     }
 
-    fn prepare(&mut self, own: &StoredRuns) -> Result<(), String> {
+    fn lock_file(&mut self, own: &StoredRuns) -> Result<(), String> {
         self.file.lock().map_err(|error| error.to_string())?;
         if self.content == Content::Nothing {
             self.protect_earlier_progress(own)?;
         }
-        self.is_prepared = true;
+        self.has_locked_file = true;
         Ok(())
     }
 
     /// Handles a progress file from an earlier sweep, so that a user who forgets `--resume` doesn't lose hours of runs.
     fn protect_earlier_progress(&mut self, own: &StoredRuns) -> Result<(), String> {
-        let fits = |saved: &SavedSweep| {
+        let can_continue = |saved: &SavedSweep| {
             let first_runs = saved.runs.first_passed.as_ref().zip(own.first_passed.as_ref());
             let starts_alike = first_runs.is_none_or(|(theirs, ours)| theirs == ours);
             // After an upgrade, the same system may begin with a different run.
@@ -279,7 +288,9 @@ impl<'a> ProgressKeeper<'a> {
         };
         match (self.file.read(), self.file.header()) {
             (Ok(None), _) => {}
-            (Ok(Some(saved)), _) if fits(&saved) => self.content = Content::Ahead(saved.runs.summary.runs()),
+            (Ok(Some(saved)), _) if can_continue(&saved) => {
+                self.content = Content::Ahead(saved.runs.summary.runs())
+            }
             (_, Some(header)) if header.wall_time < WORTH_KEEPING => {
                 note(format_args!(
                     "replacing earlier progress that this sweep cannot continue ({})",

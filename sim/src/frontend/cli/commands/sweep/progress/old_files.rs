@@ -21,8 +21,10 @@ impl OldFiles {
         let Some(files) = system.files.first() else { return programs };
         for (name, stored) in self.files {
             let path = fs::canonicalize(&name).unwrap_or_else(|_| name.into());
-            let is_part =
-                programs.iter().flat_map(|it| &it.parts).any(|it| it.hash.as_ref() == Some(&stored));
+            let is_part = programs
+                .iter()
+                .flat_map(|program| &program.parts)
+                .any(|part| part.hash.as_ref() == Some(&stored));
             // A `--system` command may name Seaworthy itself.
             if !is_part && hash(&path).ok() != TestedProgram::hash_of_executable() {
                 programs[0].files.insert(files.name_of(&path), FileState::File(Some(stored)));

@@ -60,7 +60,10 @@ impl Setup {
 
     /// The programs that the saved runs have tested.
     pub(super) fn saved_programs(&self, system: &SystemDescription) -> Vec<TestedProgram> {
-        self.old_files.clone().map_or_else(|| self.programs.clone(), |files| files.into_programs(system))
+        match &self.old_files {
+            Some(files) => files.clone().into_programs(system),
+            None => self.programs.clone(),
+        }
     }
 
     /// A line for each way in which this setup and the present files differ from the `earlier` ones.
@@ -111,12 +114,15 @@ fn changes_of_programs(
     for ((files, saved), present) in system.files.iter().zip(&saved).zip(&mut present) {
         *present = files.counterpart_of(saved);
     }
-    // An upgrade always changes the running executable, which a `--system` command may name too.
+    // After an upgrade, ignore the change of the running executable, which a `--system` command may name too.
     if is_upgrade {
         let own = TestedProgram::hash_of_executable();
         for (saved, present) in saved.iter_mut().zip(&present) {
-            let parts = saved.parts.iter_mut().zip(&present.parts);
-            parts.filter(|(_, part)| part.hash == own).for_each(|(saved, part)| saved.clone_from(part));
+            for (saved_part, present_part) in saved.parts.iter_mut().zip(&present.parts) {
+                if present_part.hash == own {
+                    saved_part.clone_from(present_part);
+                }
+            }
         }
     }
     program_differences(&saved, &present)
