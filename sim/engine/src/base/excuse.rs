@@ -187,8 +187,12 @@ impl Attempts {
     /// Returns `Ok` if any attempt succeeded, or else the most frequent excuse. `ShortRun` ranks last, because every run
     /// is too short at first.
     pub(crate) fn result(&self) -> Result<(), Excuse> {
-        let most = self.excuses.iter().max_by_key(|(excuse, count)| (*excuse != Excuse::ShortRun, *count));
-        if self.has_succeeded { Ok(()) } else { Err(most.map_or(Excuse::NoOccasion, |(excuse, _)| *excuse)) }
+        if self.has_succeeded {
+            return Ok(());
+        }
+        let most_frequent =
+            self.excuses.iter().max_by_key(|(excuse, count)| (*excuse != Excuse::ShortRun, *count));
+        Err(most_frequent.map_or(Excuse::NoOccasion, |(excuse, _)| *excuse))
     }
 }
 

@@ -75,6 +75,12 @@ impl Property {
         self.definition().is_some_and(|row| row.judges_answers)
     }
 
+    /// Whether every violation of the property is only an early sign of a harm.
+    fn has_only_warnings(self) -> bool {
+        let mut rules = PropertyRule::all_of(self).peekable();
+        !self.judges_answers() && rules.peek().is_some() && rules.all(|rule| rule.risk.is_some())
+    }
+
     /// Whether the property can be disabled, which requires that a run can continue after violating it.
     pub fn can_be_switched_off(self) -> bool {
         self.definition().is_none_or(|row| !row.is_essential)
@@ -111,13 +117,11 @@ pub struct Unchecked {
 impl Unchecked {
     /// Whether a whole property is switched off.
     pub fn contains(&self, property: Property) -> bool {
-        let has_no_harm = || {
-            let mut rules = PropertyRule::all_of(property).peekable();
-            !property.judges_answers() && rules.peek().is_some() && rules.all(|rule| rule.risk.is_some())
-        };
         let is_listed = self.by_system.contains(&property) || self.by_user.contains(&property);
-        let skips_harmless = self.harms_only && self.broken_rules.is_none();
-        (is_listed || skips_harmless && has_no_harm()) && property.can_be_switched_off()
+        // To collect `broken_rules`, even the checkers that can't find a harm must run.
+        let skips_warnings = self.harms_only && self.broken_rules.is_none();
+        let is_off = is_listed || (skips_warnings && property.has_only_warnings());
+        is_off && property.can_be_switched_off()
     }
 
     /// Whether the assertion or the kind of facts with this name is switched off.
@@ -160,7 +164,10 @@ impl Unchecked {
     #[inline(never)]
     fn filter_violation(&self, violation: Violation) -> Result<(), Violation> {
         let is_dropped = match violation.rule {
-            Some(rule) => rule.leaves.is_none() && self.excuses(rule),
+            Some(rule) => {
+                let is_relied_on = rule.leaves.is_some();
+                !is_relied_on && self.excuses(rule)
+            }
             None => self.contains(violation.property),
         };
         if !is_dropped {
@@ -172,11 +179,11 @@ impl Unchecked {
 
     /// Records a violation that doesn't end the run, if only `harms_only` excuses it.
     pub(crate) fn note_excused(&self, violation: &Violation) {
-        if let Some((notes, rule)) = self.broken_rules.as_ref().zip(violation.rule)
-            && !self.rules.contains(&rule)
-            && !self.contains(rule.property)
-        {
-            notes.note(rule, violation.node);
+        let Some(broken_rules) = &self.broken_rules else { return };
+        let Some(rule) = violation.rule else { return };
+        let is_off_by_name = self.rules.contains(&rule) || self.contains(rule.property);
+        if !is_off_by_name {
+            broken_rules.note(rule, violation.node);
         }
     }
 }

@@ -31,23 +31,36 @@ impl Stream {
     /// The number of the generator's stream. It must not change, or every seed means another run.
     fn slot(self) -> usize {
         fn node(id: NodeId) -> usize {
-            usize::try_from(id.get()).expect("a cluster is small") % 16
+            usize::try_from(id.get()).expect("a cluster is small") % NODE_SLOTS
         }
         match self {
             Self::Swarm => 0,
             Self::Timeline => 1,
-            Self::Nemesis(position) => 16 + position % 48,
-            Self::Timers(id) => 64 + node(id),
-            Self::Disk(id) => 80 + node(id),
-            Self::Link(from, to) => 96 + node(from) * 16 + node(to),
-            Self::Client(client) => 352 + client as usize % 256,
-            Self::ClientLink(client) => 608 + client as usize % 256,
+            Self::Nemesis(position) => FIRST_NEMESIS + position % NEMESIS_SLOTS,
+            Self::Timers(id) => FIRST_TIMERS + node(id),
+            Self::Disk(id) => FIRST_DISK + node(id),
+            Self::Link(from, to) => FIRST_LINK + node(from) * NODE_SLOTS + node(to),
+            Self::Client(client) => FIRST_CLIENT + client as usize % CLIENT_SLOTS,
+            Self::ClientLink(client) => FIRST_CLIENT_LINK + client as usize % CLIENT_SLOTS,
         }
     }
 }
 
+// How many nemeses, nodes and clients have streams of their own.
+const NEMESIS_SLOTS: usize = 48;
+const NODE_SLOTS: usize = 16;
+const CLIENT_SLOTS: usize = 256;
+
+// Each kind of stream has a block of slots, which begins where the previous block ends.
+const FIRST_NEMESIS: usize = 16;
+const FIRST_TIMERS: usize = FIRST_NEMESIS + NEMESIS_SLOTS;
+const FIRST_DISK: usize = FIRST_TIMERS + NODE_SLOTS;
+const FIRST_LINK: usize = FIRST_DISK + NODE_SLOTS;
+const FIRST_CLIENT: usize = FIRST_LINK + NODE_SLOTS * NODE_SLOTS;
+const FIRST_CLIENT_LINK: usize = FIRST_CLIENT + CLIENT_SLOTS;
+
 /// The number of streams.
-const STREAMS: usize = 864;
+const STREAMS: usize = FIRST_CLIENT_LINK + CLIENT_SLOTS;
 
 /// The random numbers of one run.
 #[derive(Clone, Debug)]
@@ -111,6 +124,7 @@ impl Randomness {
                 scaled(generator, bound)
             }
             Source::Bytes { bytes, position } => {
+                // Consume only as many bytes as the largest result needs.
                 let width = (u64::BITS - (bound - 1).leading_zeros()).div_ceil(8) as usize;
                 let end = (*position + width).min(bytes.len());
                 let word = bytes[*position..end].iter().fold(0, |word, byte| word << 8 | u64::from(*byte));
@@ -128,6 +142,7 @@ impl Randomness {
         match u64::from(ppm) {
             0 => false,
             WHOLE.. => true,
+            // The highest draws mean yes, so that a draw of 0 means no.
             parts => self.below(stream, WHOLE) >= WHOLE - parts,
         }
     }

@@ -116,7 +116,9 @@ pub struct NodeRoles(pub &'static [NodeRole]);
 impl NodeRoles {
     /// The role of a node. Its name is empty in a system without roles.
     pub fn of(self, node: NodeId) -> NodeRole {
-        let found = self.with_numbers(node.get()).find(|(_, numbers)| numbers.contains(&node.get()));
+        // A node's role doesn't depend on the size of the cluster, so assume the smallest one that contains it.
+        let cluster_size = node.get();
+        let found = self.with_numbers(cluster_size).find(|(_, numbers)| numbers.contains(&node.get()));
         found.map_or(NodeRole::rest(""), |(role, _)| role)
     }
 
@@ -179,11 +181,14 @@ impl NodeRoles {
                     "a role name must consist of 1 to {NAME_MAX} letters, digits, `_` and `-`"
                 ));
             }
-            if RESERVED.contains(name) || self.0[..position].iter().any(|earlier| earlier.name == *name) {
+            let is_duplicate = self.0[..position].iter().any(|earlier| earlier.name == *name);
+            if RESERVED.contains(name) || is_duplicate {
                 return Err(format!("a role cannot be named `{name}`: that name stands for other nodes"));
             }
         }
-        if last.count.is_some() || others.iter().any(|role| role.count.unwrap_or(0) == 0) {
+        let last_takes_rest = last.count.is_none();
+        let others_have_counts = others.iter().all(|role| matches!(role.count, Some(1..)));
+        if !last_takes_rest || !others_have_counts {
             Err("the last role takes all remaining nodes, and every other role needs a count above 0".into())
         } else if MAX_NODES < self.min_nodes() {
             Err(format!("the roles can have at most {MAX_NODES} nodes in total"))

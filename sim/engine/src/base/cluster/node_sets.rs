@@ -20,9 +20,8 @@ pub fn only(node: NodeId) -> NodeSet {
 
 /// The nodes of a set, ascending.
 pub fn members(set: NodeSet) -> impl Iterator<Item = NodeId> {
-    (0..set.checked_ilog2().map_or(0, |last| last + 1))
-        .filter(move |place| set >> place & 1 == 1)
-        .map(|place| NodeId::new(u64::from(place) + 1))
+    let bits_in_use = set.checked_ilog2().map_or(0, |highest| highest + 1);
+    (0..bits_in_use).filter(move |place| set >> place & 1 == 1).map(|place| NodeId::new(u64::from(place) + 1))
 }
 
 /// The nodes of a set for which `pick` returns true.

@@ -8,7 +8,10 @@ pub const MAX_NODES: u64 = 15;
 
 /// The sizes of the election and commit quorums, indexed by the number of voters. `None` means that both are majorities.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Quorums([Option<(u8, u8)>; MAX_NODES as usize + 1]);
+pub struct Quorums([Option<(ElectionSize, CommitSize)>; MAX_NODES as usize + 1]);
+
+type ElectionSize = u8;
+type CommitSize = u8;
 
 /// The kind of quorum that a set of voters must form.
 #[derive(Clone, Copy, Debug)]
@@ -27,7 +30,8 @@ impl Quorums {
 
     /// Sets the sizes for one number of voters. The error says why they are not safe.
     pub(crate) fn set(&mut self, voters: u64, election: u64, commit: u64) -> Result<(), String> {
-        if MAX_NODES < voters || ![election, commit].iter().all(|size| (1..=voters).contains(size)) {
+        let sizes_fit = [election, commit].iter().all(|size| (1..=voters).contains(size));
+        if MAX_NODES < voters || !sizes_fit {
             return Err(format!("`quorums` need 1 to {MAX_NODES} voters, and sizes from 1 to that number"));
         }
         if election + commit <= voters {
@@ -66,21 +70,21 @@ impl Quorums {
         })
     }
 
-    /// Whether declaring flexible quorums could make the voters for which `counts` is true a quorum. `other` returns the
-    /// largest possible size of the other quorum, for a set of voters.
+    /// Whether declaring flexible quorums could make the voters for which `counts` is true a quorum. The two quorums must
+    /// overlap, so this depends on `other_size_max`: the largest possible size of the other quorum, for a set of voters.
     pub(crate) fn could_be_declared(
         &self,
         quorum: Quorum,
         voters: &JointMajority,
         counts: impl Fn(NodeId) -> bool,
-        other: impl Fn(&[NodeId]) -> usize,
+        other_size_max: impl Fn(&[NodeId]) -> usize,
     ) -> bool {
         [&voters.incoming, &voters.outgoing].map(Majority::voters).iter().all(|half| {
             let count = half.iter().filter(|voter| counts(**voter)).count();
             let is_undeclared = self.0.get(half.len()).is_some_and(Option::is_none);
-            half.is_empty()
-                || self.size(quorum, half.len()) <= count
-                || is_undeclared && half.len() < count + other(half).min(half.len())
+            let is_reached = half.is_empty() || self.size(quorum, half.len()) <= count;
+            let overlaps_other_quorum = || half.len() < count + other_size_max(half).min(half.len());
+            is_reached || (is_undeclared && overlaps_other_quorum())
         })
     }
 

@@ -71,6 +71,7 @@ pub struct Declaration {
     pub is_linked: bool,
     /// Which nodes serve which requests. A server can't declare this, so runs without faults measure it.
     pub fault_free_services: FaultFreeServices,
+    /// Which nodes are meant to exit, which is measured in the same way.
     pub fault_free_ends: FaultFreeEnds,
     pub known_suite_controls: KnownSuiteControls,
     /// A mistake in a folder of test commands, which only a node that starts can find. Clones share it.
@@ -124,7 +125,9 @@ impl Declaration {
                 ));
             }
         }
-        if self.converges || !self.has_clients && !self.capabilities.shows_raft_state() {
+        // Applied entries can be compared only if the system puts commands in one order, and has commands or a Raft log.
+        let has_entries = self.has_clients || self.capabilities.shows_raft_state();
+        if self.converges || !has_entries {
             self.capabilities.shows = Shows::Answers;
         }
         self.capabilities.min_voters = self.capabilities.min_voters.max(self.roles.min_nodes());
@@ -137,58 +140,70 @@ impl Declaration {
         if let Some(mistake) = design.mistake.take() {
             return Err(mistake);
         }
-        let names = Vec::from_iter(FAULT_KINDS.iter().map(|kind| kind.name()));
-        let mut ruled_out = design.server.iter().flat_map(|server| &server.unsupported_faults);
-        if let Some(name) = ruled_out.find(|name| !names.contains(&name.as_str())) {
-            let message = format!("unknown fault `{name}`, expected one of {}", names.join(", "));
-            return Err(InvalidField::new("unsupported_faults", message));
+        match &design.server {
+            Some(server) => validate_fault_names(&server.unsupported_faults)?,
+            None => self.validate_protocol_sizes(&design.cluster_sizes)?,
         }
-        if design.server.is_none() && design.cluster_sizes.iter().max() == Some(&1) {
-            let message = "`cluster_sizes` must include a size above 1, unless the system is a server";
-            return Err(InvalidField::new("cluster_sizes", message));
-        }
-        if design.server.is_none() && FIXED_NODES_MAX + 1 < self.roles.min_nodes() {
-            let message =
-                format!("roles with a fixed count can have at most {FIXED_NODES_MAX} nodes in total");
-            return Err(InvalidField::new("roles", message));
-        }
-        let capabilities = &mut self.capabilities;
-        let least = capabilities.min_voters;
-        capabilities.min_voters = design.cluster_sizes.iter().copied().min().unwrap_or(least);
-        if capabilities.min_voters < least {
-            let message =
-                format!("`cluster_sizes` must be at least {least}, as `min_voters` or the roles require");
-            return Err(InvalidField::new("cluster_sizes", message));
-        }
-        if !design.always_on.iter().all(|feature| capabilities.has(*feature)) {
-            capabilities.features = [capabilities.features, &design.always_on].concat().leak();
+        self.adopt_cluster_sizes(&design.cluster_sizes)?;
+        if !design.always_on.iter().all(|feature| self.capabilities.has(*feature)) {
+            self.capabilities.features = [self.capabilities.features, &design.always_on].concat().leak();
         }
         if let Some(server) = &design.server {
-            server
-                .workloads
-                .iter()
-                .try_for_each(Workload::validate)
-                .map_err(InvalidField::named("workloads"))?;
-            if !server.workloads.is_empty() && (self.converges || !self.has_clients) {
-                let message = "`workloads` need clients, and cannot be combined with `convergence`";
-                return Err(InvalidField::new("workloads", message));
-            }
-            if server.changes_members && !self.roles.0.is_empty() {
-                return Err(InvalidField::new("members", "a server with `roles` cannot change its members"));
-            }
-            let is_allowed = |feature: &Feature| *feature == Feature::MinorityDown;
-            if capabilities.shows_raft_state() || !capabilities.features.iter().all(is_allowed) {
-                let message =
-                    "a server does not expose Raft state, and supports only the feature `minority_down`";
-                return Err(InvalidField::new("features", message));
-            }
-            capabilities.shows = Shows::Answers;
+            self.validate_server(server)?;
+            // A server shows only its answers, and has no sessions.
+            self.capabilities.shows = Shows::Answers;
             if self.requests == Requests::InSessions {
                 self.requests = Requests::AtMostOnce;
             }
         }
         self.unchecked.rules.append(&mut design.unchecked_rules);
         Ok(Self { server: design.server.take(), design, ..self })
+    }
+
+    /// Checks the limits on the size of a cluster that apply to every system except a server.
+    fn validate_protocol_sizes(&self, cluster_sizes: &[u64]) -> Result<(), InvalidField> {
+        if cluster_sizes.iter().max() == Some(&1) {
+            let message = "`cluster_sizes` must include a size above 1, unless the system is a server";
+            return Err(InvalidField::new("cluster_sizes", message));
+        }
+        // `min_nodes` includes one node for the last role, which has no fixed count.
+        if FIXED_NODES_MAX + 1 < self.roles.min_nodes() {
+            let message =
+                format!("roles with a fixed count can have at most {FIXED_NODES_MAX} nodes in total");
+            return Err(InvalidField::new("roles", message));
+        }
+        Ok(())
+    }
+
+    /// Raises `min_voters` to the smallest of the declared sizes. Fails if that would lower it.
+    fn adopt_cluster_sizes(&mut self, cluster_sizes: &[u64]) -> Result<(), InvalidField> {
+        let least = self.capabilities.min_voters;
+        self.capabilities.min_voters = cluster_sizes.iter().copied().min().unwrap_or(least);
+        if self.capabilities.min_voters < least {
+            let message =
+                format!("`cluster_sizes` must be at least {least}, as `min_voters` or the roles require");
+            return Err(InvalidField::new("cluster_sizes", message));
+        }
+        Ok(())
+    }
+
+    /// Checks that a server's declarations fit its guarantees, roles and features.
+    fn validate_server(&self, server: &DeclaredServer) -> Result<(), InvalidField> {
+        server.workloads.iter().try_for_each(Workload::validate).map_err(InvalidField::named("workloads"))?;
+        if !server.workloads.is_empty() && (self.converges || !self.has_clients) {
+            let message = "`workloads` need clients, and cannot be combined with `convergence`";
+            return Err(InvalidField::new("workloads", message));
+        }
+        if server.changes_members && !self.roles.0.is_empty() {
+            return Err(InvalidField::new("members", "a server with `roles` cannot change its members"));
+        }
+        let is_allowed = |feature: &Feature| *feature == Feature::MinorityDown;
+        if self.capabilities.shows_raft_state() || !self.capabilities.features.iter().all(is_allowed) {
+            let message =
+                "a server does not expose Raft state, and supports only the feature `minority_down`";
+            return Err(InvalidField::new("features", message));
+        }
+        Ok(())
     }
 
     /// Whether scenarios for the system may have this kind of fault.
@@ -200,6 +215,7 @@ impl Declaration {
         }
         let Some(server) = &self.server else { return self.capabilities.supports(fault) };
         let is_possible = match facts.of_server {
+            // A fault with a first revision is simulated by the host, and needs nothing of the server.
             ServerNeeds::AsProtocol => facts.first_revision.is_some() || self.capabilities.supports(fault),
             ServerNeeds::Faults(others) => others.iter().all(|other| self.supports(*other)),
             ServerNeeds::Clients => self.has_clients,
@@ -209,7 +225,7 @@ impl Declaration {
             ServerNeeds::LostDisks => server.survives_lost_disk || server.changes_members,
         };
         is_possible
-            && facts.first_revision <= Some(server.revision)
+            && facts.first_revision.is_none_or(|first| first <= server.revision)
             && !self.capabilities.rules_out(fault)
             && !server.unsupported_faults.iter().any(|name| name == fault.name())
     }
@@ -227,9 +243,8 @@ impl Declaration {
 
     /// Whether the system is a server that has a wall clock as well as a monotonic one.
     pub fn has_wall_clock(&self) -> bool {
-        self.server
-            .as_ref()
-            .is_some_and(|server| FaultKind::WallClockBack.facts().first_revision <= Some(server.revision))
+        let first_revision = FaultKind::WallClockBack.facts().first_revision;
+        self.server.as_ref().is_some_and(|server| first_revision.is_none_or(|first| first <= server.revision))
     }
 
     /// Whether the system is a server whose hosts simulate a whole machine, as a system file's do.
@@ -314,7 +329,7 @@ impl Declaration {
     /// Whether a run can end with final reads. Without workloads, they only apply if the cluster must recover.
     pub fn allows_final_reads(&self, must_recover: bool) -> bool {
         !self.workloads().is_empty()
-            || self.server.is_some() && self.has_all(&[Need::Linearizability]) && must_recover
+            || (self.server.is_some() && self.has_all(&[Need::Linearizability]) && must_recover)
     }
 
     /// How long the final reads wait for an update or a message, if the cluster must recover `within` this time.
@@ -338,7 +353,7 @@ impl Declaration {
         self.capabilities.min_voters <= voters && (sizes.is_empty() || sizes.contains(&voters))
     }
 
-    /// The supported number of voters that is nearest to this one.
+    /// The supported number of voters that is nearest to this one. The larger number wins a tie.
     pub fn voters_near(&self, wanted: u64) -> u64 {
         let nearest =
             self.design.cluster_sizes.iter().min_by_key(|size| (size.abs_diff(wanted), **size < wanted));
@@ -381,4 +396,13 @@ impl Declaration {
         self.has_clients
             && (self.requests == Requests::InSessions || self.capabilities.shows != Shows::Answers)
     }
+}
+
+fn validate_fault_names(given: &[String]) -> Result<(), InvalidField> {
+    let names = Vec::from_iter(FAULT_KINDS.iter().map(|kind| kind.name()));
+    if let Some(name) = given.iter().find(|name| !names.contains(&name.as_str())) {
+        let message = format!("unknown fault `{name}`, expected one of {}", names.join(", "));
+        return Err(InvalidField::new("unsupported_faults", message));
+    }
+    Ok(())
 }

@@ -275,13 +275,14 @@ impl Design {
         let max = election_timeout_max;
         let are_valid = (Duration::from_millis(1)..min).contains(&heartbeat_interval)
             && (min..=Duration::from_secs(120)).contains(&max);
-        let timeouts = are_valid.then(|| {
-            // The upper bound of a scenario is exclusive.
+        self.declared.timeouts = if are_valid {
+            // The upper bound of a scenario is exclusive, so keep it above the lower one.
             let spans = [heartbeat_interval, min, max.max(min + Duration::from_micros(1))];
             let [heartbeat, election_min, election_max] = spans.map(|span| Span(span.as_nanos() as u64));
-            Timeouts { heartbeat, election_min, election_max }
-        });
-        self.declared.timeouts = timeouts;
+            Some(Timeouts { heartbeat, election_min, election_max })
+        } else {
+            None
+        };
         self.require(
             "timeouts",
             are_valid,
@@ -300,7 +301,9 @@ impl Design {
     /// let design = Design::new().cluster_sizes([3, 5]);
     /// ```
     pub fn cluster_sizes(mut self, sizes: impl IntoIterator<Item = u64>) -> Self {
-        let cluster_sizes = Vec::from_iter(sizes.into_iter().take(4 * MAX_NODES as usize));
+        // The limit keeps an endless range such as `1..` from hanging.
+        const SIZES_READ_MAX: usize = 4 * MAX_NODES as usize;
+        let cluster_sizes = Vec::from_iter(sizes.into_iter().take(SIZES_READ_MAX));
         let are_valid =
             !cluster_sizes.is_empty() && cluster_sizes.iter().all(|size| (1..=MAX_NODES).contains(size));
         self.declared.cluster_sizes = cluster_sizes;
@@ -333,9 +336,10 @@ impl Design {
 
     /// Records `mistake` unless `condition` holds.
     fn require(self, field: &'static str, condition: bool, mistake: &str) -> Self {
-        self.with_mistake(field, (!condition).then(|| mistake.to_owned()))
+        if condition { self } else { self.with_mistake(field, Some(mistake.to_owned())) }
     }
 
+    /// Records `mistake`, if there is one, unless an earlier one is recorded.
     fn with_mistake(mut self, field: &'static str, mistake: Option<String>) -> Self {
         self.declared.mistake = self.declared.mistake.or(mistake.map(InvalidField::named(field)));
         self

@@ -37,14 +37,18 @@ impl Declaration {
         let mut all = Vec::<MissingChecks>::new();
         for row in TABLE.iter().filter(|row| !row.is_essential && !self.unchecked.contains(row.property)) {
             let unmet = row.needs.iter().filter(|need| !self.has_all(&[**need]));
+            // Skip the property if this kind of system can never meet one of its needs.
             let Some(remedies) = unmet.map(|need| self.remedy(*need)).collect::<Option<Vec<_>>>() else {
                 continue;
             };
+            if remedies.is_empty() {
+                // The system gets this check.
+                continue;
+            }
             let name = row.name.to_owned();
             let remedy = remedies.join(", and ");
             match all.iter_mut().find(|group| group.remedy == remedy) {
                 Some(group) => group.properties.push(name),
-                None if remedy.is_empty() => {}
                 None => all.push(MissingChecks { properties: vec![name], remedy }),
             }
         }
@@ -58,20 +62,20 @@ impl Declaration {
             (Property::SnapshotMatchesLog, Feature::Snapshots, "take snapshots"),
             (Property::LeaseExclusivity, Feature::Leases, "answer reads on a lease"),
         ];
-        let idle = rows.into_iter().filter(|(property, feature, _)| {
-            self.has_all(&[Need::RaftState])
-                && !self.capabilities.has(*feature)
-                && !self.unchecked.contains(*property)
-        });
-        let group = |(property, feature, work): (Property, Feature, &str)| MissingChecks {
-            properties: vec![property.name().to_owned()],
-            remedy: if self.is_linked {
+        let mut idle = Vec::new();
+        for (property, feature, work) in rows {
+            let is_enabled = self.has_all(&[Need::RaftState]) && !self.unchecked.contains(property);
+            if !is_enabled || self.capabilities.has(feature) {
+                continue;
+            }
+            let remedy = if self.is_linked {
                 format!("{work} (`Feature::{feature:?}`)")
             } else {
                 format!("{work} (the feature `{}`)", serialized_name(&feature))
-            },
-        };
-        idle.map(group).collect()
+            };
+            idle.push(MissingChecks { properties: vec![property.name().to_owned()], remedy });
+        }
+        idle
     }
 
     /// How the system can meet a need; `None` if its kind rules that out.
@@ -113,8 +117,11 @@ impl Declaration {
             ),
             Need::Linearizability | Need::Clients | Need::Convergence | Need::Workload(_) => return None,
         };
-        // A server shows nothing but the bytes on its sockets and in its files.
-        (is_possible && self.server.is_none()).then_some(if self.is_linked { in_rust } else { in_process })
+        // No remedy applies to a server, which shows nothing but the bytes on its sockets and in its files.
+        if !is_possible || self.server.is_some() {
+            return None;
+        }
+        Some(if self.is_linked { in_rust } else { in_process })
     }
 }
 

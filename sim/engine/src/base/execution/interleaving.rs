@@ -84,8 +84,9 @@ mod coroutines {
     use generator::{Generator, Gn};
 
     /// The other process evicts our code from the CPU caches in each round, so more tasks per round are cheaper. But they
-    /// delay the first result. The limit therefore starts low, and grows by two whenever a task ends.
+    /// delay the first result. The limit therefore starts low, and grows whenever a task ends.
     const FIRST_TASKS: usize = 16;
+    const GROWTH_PER_ENDED_TASK: usize = 2;
     const TASKS_MAX: usize = 64;
 
     /// A coroutine's stack is 2 MiB, like a thread's. Only the pages in use take memory.
@@ -112,12 +113,14 @@ mod coroutines {
                 if running.is_empty() {
                     return;
                 }
-                let count = running.len();
+                // Give each task one turn, and keep the stacks of those that end for later tasks.
+                let running_before = running.len();
                 spare.extend(running.extract_if(.., |coroutine| {
                     coroutine.resume();
                     coroutine.is_done()
                 }));
-                limit = TASKS_MAX.min(limit + 2 * (count - running.len()));
+                let ended = running_before - running.len();
+                limit = TASKS_MAX.min(limit + GROWTH_PER_ENDED_TASK * ended);
             }
         });
     }

@@ -32,19 +32,21 @@ pub(crate) struct FaultTimes {
     kinds: [ActiveTime; KINDS.len()],
     /// The number of moments at which a fault began or ended. Moments within one timeout count as one.
     moments: u64,
-    next_moment: Time,
+    next_moment_counts_from: Time,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
 struct ActiveTime {
     /// How long the fault was active before `until`.
     total: Span,
+    /// The end of the time that `total` covers, which may be in the future.
     until: Time,
     /// Since when the fault has been active on some host or link, or `None` if it is not active.
-    lasts_since: Option<Time>,
+    active_since: Option<Time>,
 }
 
 impl ActiveTime {
+    /// Counts the part of a period that is not counted yet.
     fn add(&mut self, from: Time, to: Time) {
         let from = from.max(self.until);
         let to = to.max(self.until);
@@ -53,9 +55,16 @@ impl ActiveTime {
     }
 
     fn end(&mut self, at: Time) {
-        if let Some(since) = self.lasts_since.take() {
+        if let Some(since) = self.active_since.take() {
             self.add(since, at);
         }
+    }
+
+    /// How long the fault was active up to `end`.
+    fn total_until(mut self, end: Time) -> Span {
+        self.end(end);
+        let counted_beyond_end = self.until - end;
+        self.total - counted_beyond_end
     }
 }
 
@@ -71,7 +80,7 @@ impl FaultTimes {
         self.kinds.iter_mut().for_each(|kind| kind.end(at));
         // An idle link loses nothing, so each lost message is counted separately, as a transient fault.
         for excuse in of_hosts.chain(of_links).filter(|excuse| *excuse != Excuse::LostMessages) {
-            self.kind(excuse).lasts_since = Some(at);
+            self.kind(excuse).active_since = Some(at);
         }
         if Time::ZERO < at {
             self.count_moment(at);
@@ -81,26 +90,23 @@ impl FaultTimes {
     pub(crate) fn on_transient_fault(&mut self, transient_fault: TransientFault, at: Time, until: Time) {
         let end = until + self.timeout;
         let kind = self.kind(transient_fault.excuse());
-        kind.add(kind.lasts_since.unwrap_or(at), end);
+        kind.add(kind.active_since.unwrap_or(at), end);
         self.count_moment(at);
     }
 
     /// Explains why all `attempts` failed in a run whose faults ended at `end`. Returns `Ok` if an attempt succeeded.
     pub(crate) fn reason(&self, attempts: &Attempts, end: Time) -> Result<(), Excuse> {
         let Err(excuse) = attempts.result() else { return Ok(()) };
-        let is_significant = |span: u64| end.0 <= span.saturating_mul(SIGNIFICANT_SHARE_DIVISOR);
+        let is_significant = |span: Span| end.since_start() <= span * SIGNIFICANT_SHARE_DIVISOR;
         let is_justified = match place(excuse) {
-            Some(place) => {
-                let mut kind = self.kinds[place];
-                kind.end(end);
-                is_significant(kind.total.0.saturating_sub(kind.until.0.saturating_sub(end.0)))
-            }
+            Some(place) => is_significant(self.kinds[place].total_until(end)),
+            // These two excuses are vague, so they are given only if nothing below fits better.
             None => !matches!(excuse, Excuse::FrequentFaults | Excuse::ShortRun),
         };
         if is_justified {
             return Err(excuse);
         }
-        let idle_time = end.0.saturating_sub((attempts.last_at + self.timeout).0);
+        let idle_time = end - (attempts.last_at + self.timeout);
         if is_significant(idle_time) {
             // A longer run would not help a checker that has long had nothing to check.
             Err(Excuse::NoOccasion)
@@ -112,9 +118,9 @@ impl FaultTimes {
     }
 
     fn count_moment(&mut self, at: Time) {
-        if self.next_moment <= at {
+        if self.next_moment_counts_from <= at {
             self.moments += 1;
-            self.next_moment = at + self.timeout;
+            self.next_moment_counts_from = at + self.timeout;
         }
     }
 
@@ -123,6 +129,7 @@ impl FaultTimes {
     }
 }
 
+/// The position of an excuse in [`KINDS`], or `None` if it names no kind of fault.
 fn place(excuse: Excuse) -> Option<usize> {
     KINDS.iter().position(|kind| *kind == excuse)
 }

@@ -96,7 +96,8 @@ impl LastFault {
 }
 
 impl<G> Component<G> {
-    fn regrade(&mut self, at: Time, (grade, duration): (G, Span), excuse: Option<Excuse>, has_changed: bool) {
+    /// Applies a new grade. `excuse` is the lasting fault that the grade stands for, and `None` ends such a fault.
+    fn regrade(&mut self, at: Time, grade: G, duration: Span, excuse: Option<Excuse>, has_changed: bool) {
         self.grade = grade;
         self.duration = duration;
         match excuse {
@@ -109,6 +110,7 @@ impl<G> Component<G> {
         }
     }
 
+    /// Records a message or a sync that was late.
     fn delay(&mut self, fault: LastFault) {
         self.fault = self.fault.max(fault);
         self.changed_at = self.changed_at.max(fault.until);
@@ -131,36 +133,55 @@ impl Health {
 
     /// Applies new grades from `at` on, and returns whether anything changed.
     pub(crate) fn regrade(&mut self, at: Time, grades: &Grades) -> bool {
-        let mut any = false;
-        self.responding = 0;
-        for (place, (host, &(grade, sync))) in self.hosts.iter_mut().zip(&grades.hosts).enumerate() {
-            let has_changed =
-                (host.grade, host.duration) != (grade, sync) || grades.touched >> place & 1 == 1;
-            host.regrade(at, (grade, sync), grade.excuse(), has_changed);
-            self.responding |= NodeSet::from(grade != HostGrade::Stopped) << place;
-            self.were_slow |=
-                NodeSet::from(HostGrade::Stopped < grade && grade < HostGrade::Reliable) << place;
-            any |= has_changed;
+        let mut has_changed = self.regrade_hosts(at, grades);
+        if !grades.has_same_links {
+            has_changed |= self.regrade_links(at, grades);
         }
-        let links = if grades.has_same_links { &[][..] } else { &grades.links };
-        for ((link, &(grade, latency)), (to, _)) in
-            self.links.iter_mut().zip(links).zip(grades.hosts.iter().cycle())
-        {
-            let has_changed = (link.grade.excuse(), link.duration) != (grade.excuse(), latency);
-            // Messages wait behind the syncs of a node that blocks on its disk.
-            let is_held_up = (grade, *to) == (LinkGrade::Slow, HostGrade::SlowDisk);
-            let excuse = if is_held_up { to.excuse() } else { grade.excuse() };
-            link.regrade(at, (grade, latency), excuse, has_changed);
-            any |= has_changed;
-        }
+        // An event that no grade shows can disturb a leader, and so can the unrest that has lasted until now.
         if grades.touched != 0 || self.unrest.is_some() {
             self.disturbance = self.disturbance.max(LastFault::change(at));
         }
         self.unrest = grades.unrest;
-        if any {
+        if has_changed {
             self.changed_at = at;
         }
-        any
+        has_changed
+    }
+
+    /// Returns whether any host changed.
+    fn regrade_hosts(&mut self, at: Time, grades: &Grades) -> bool {
+        let mut has_any_changed = false;
+        self.responding = 0;
+        for (place, (host, &(grade, sync))) in self.hosts.iter_mut().zip(&grades.hosts).enumerate() {
+            let this_node: NodeSet = 1 << place;
+            let is_touched = grades.touched & this_node != 0;
+            let has_changed = host.grade != grade || host.duration != sync || is_touched;
+            host.regrade(at, grade, sync, grade.excuse(), has_changed);
+            if grade != HostGrade::Stopped {
+                self.responding |= this_node;
+            }
+            if matches!(grade, HostGrade::SlowDisk | HostGrade::Slow | HostGrade::Disturbed) {
+                self.were_slow |= this_node;
+            }
+            has_any_changed |= has_changed;
+        }
+        has_any_changed
+    }
+
+    /// Returns whether any link changed.
+    fn regrade_links(&mut self, at: Time, grades: &Grades) -> bool {
+        let mut has_any_changed = false;
+        // The links are ordered by sender, so their receivers repeat in the order of the hosts.
+        let receivers = grades.hosts.iter().map(|(grade, _)| *grade).cycle();
+        for ((link, &(grade, latency)), receiver) in self.links.iter_mut().zip(&grades.links).zip(receivers) {
+            let has_changed = link.grade.excuse() != grade.excuse() || link.duration != latency;
+            // Blame the receiver's disk for a slow link, because messages wait behind the syncs of a node that blocks on them.
+            let is_held_up = grade == LinkGrade::Slow && receiver == HostGrade::SlowDisk;
+            let excuse = if is_held_up { receiver.excuse() } else { grade.excuse() };
+            link.regrade(at, grade, latency, excuse, has_changed);
+            has_any_changed |= has_changed;
+        }
+        has_any_changed
     }
 
     /// Records a transient fault that ends at `until`.
@@ -179,7 +200,8 @@ impl Health {
             // A late host doesn't disturb the leader, because nodes need no disk to exchange heartbeats.
             TransientFault::LateHost(node) => {
                 self.were_slow |= only(node);
-                return self.hosts[position(node)].delay(fault);
+                self.hosts[position(node)].delay(fault);
+                return;
             }
         }
         self.disturbance = self.disturbance.max(fault);
@@ -238,15 +260,18 @@ impl Health {
         let mut fault = LastFault::default();
         let mut changed_at = Time::ZERO;
         let count = self.hosts.len();
+        let is_in_set = |place: usize| set >> place & 1 == 1;
         for from in 0..count {
-            if set >> from & 1 == 0 {
+            if !is_in_set(from) {
                 continue;
             }
             fault = fault.max(self.hosts[from].fault);
             changed_at = changed_at.max(self.hosts[from].changed_at);
-            for (to, link) in self.links[from * count..][..count].iter().enumerate() {
-                // Most links have never had a fault.
-                if Time::ZERO < link.fault.until.max(link.changed_at) && to != from && set >> to & 1 == 1 {
+            let outgoing_links = &self.links[from * count..][..count];
+            for (to, link) in outgoing_links.iter().enumerate() {
+                // Test this first, because it rules out most links.
+                let has_had_event = Time::ZERO < link.fault.until.max(link.changed_at);
+                if has_had_event && to != from && is_in_set(to) {
                     fault = fault.max(link.fault);
                     changed_at = changed_at.max(link.changed_at);
                 }
@@ -257,26 +282,32 @@ impl Health {
 
     /// When `set` last lost contact with a node outside it. The set must be isolated from all other nodes.
     pub(crate) fn last_change_around(&self, set: NodeSet) -> Time {
-        let change = |inside, outside| {
-            let [one, other] =
-                [(inside, outside), (outside, inside)].map(|(from, to)| &self.links[self.place(from, to)]);
-            let cut_at = one.changed_at.max(other.changed_at);
-            let is_cut = one.grade.max(other.grade) == LinkGrade::Blocked;
-            let host = &self.hosts[position(outside)];
-            match (is_cut, host.grade == HostGrade::Stopped) {
-                (true, true) => cut_at.min(host.changed_at),
-                (true, false) => cut_at,
-                (false, _) => host.changed_at,
+        let mut latest = Time::ZERO;
+        for inside in members(set) {
+            for outside in members(self.nodes() & !set) {
+                latest = latest.max(self.contact_lost_at(inside, outside));
             }
-        };
-        let pairs = members(set)
-            .flat_map(|inside| members(self.nodes() & !set).map(move |outside| (inside, outside)));
-        pairs.map(|(inside, outside)| change(inside, outside)).max().unwrap_or_default()
+        }
+        latest
+    }
+
+    /// When `inside` lost contact with `outside`: when their link was cut or `outside` stopped, whichever came first.
+    fn contact_lost_at(&self, inside: NodeId, outside: NodeId) -> Time {
+        let outgoing = &self.links[self.place(inside, outside)];
+        let incoming = &self.links[self.place(outside, inside)];
+        let host = &self.hosts[position(outside)];
+        let is_cut = outgoing.grade == LinkGrade::Blocked && incoming.grade == LinkGrade::Blocked;
+        if !is_cut {
+            return host.changed_at;
+        }
+        let cut_at = outgoing.changed_at.max(incoming.changed_at);
+        if host.grade == HostGrade::Stopped { cut_at.min(host.changed_at) } else { cut_at }
     }
 
     /// The last thing that may have made a leader lose its leadership.
     pub(crate) fn last_disturbance(&self) -> LastFault {
         let Some(unrest) = self.unrest else { return self.disturbance };
+        // The disturbance is still going on. Name an active fault as its reason if there is one.
         let fault = self.last_event(self.nodes());
         if fault.lasts() { fault } else { LastFault::at(LastFault::ONGOING, unrest) }
     }
@@ -293,6 +324,7 @@ impl Health {
             .flat_map(move |from| members(set & !only(from)).map(move |to| &self.links[self.place(from, to)]))
     }
 
+    /// The position of a link in `links`.
     fn place(&self, from: NodeId, to: NodeId) -> usize {
         position(from) * self.hosts.len() + position(to)
     }

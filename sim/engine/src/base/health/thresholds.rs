@@ -31,11 +31,13 @@ impl Thresholds {
     pub(crate) const DRIFT_PPM: i64 = 100_000;
 
     pub(crate) fn new(Span(election_timeout): Span, Span(heartbeat_interval): Span) -> Self {
+        // The timeout of a follower whose clock is 10% fast, as a leader whose clock is 10% slow measures it.
+        let drifted_timeout = election_timeout * 9 / 11;
         Self {
             usual_latency: Span(election_timeout / 8),
             usual_sync: Span(election_timeout / 5),
             delay: Span(election_timeout / 2),
-            heartbeat_delay: Span((election_timeout * 9 / 11).saturating_sub(heartbeat_interval) / 2),
+            heartbeat_delay: Span(drifted_timeout.saturating_sub(heartbeat_interval) / 2),
             custom_delay: Span(election_timeout / 4),
             step: Span(heartbeat_interval / 100),
             work: Span(election_timeout),

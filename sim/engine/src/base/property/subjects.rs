@@ -11,6 +11,9 @@ use std::fmt;
 /// The maximum number of subjects of each kind.
 const NAMED_MAX: usize = 100;
 
+/// The length in bytes from which a word in quotes counts as a value.
+const VALUE_LENGTH_MIN: usize = 3;
+
 /// Everything that a violation is about. Each list is ordered by importance, and contains no duplicates.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Subjects {
@@ -107,7 +110,8 @@ impl Subject for NodeId {
 
 impl Subject for (NodeId, Term) {
     fn add_to(&self, subjects: &mut Subjects) {
-        self.0.add_to(subjects);
+        let (node, _) = self;
+        node.add_to(subjects);
         push_new(&mut subjects.terms, *self);
     }
 }
@@ -132,7 +136,8 @@ impl Subject for EntryId {
 
 impl Subject for (SessionId, u64) {
     fn add_to(&self, subjects: &mut Subjects) {
-        subjects.request.get_or_insert((self.0.0, self.1));
+        let (SessionId(session), sequence) = *self;
+        subjects.request.get_or_insert((session, sequence));
     }
 }
 
@@ -158,7 +163,11 @@ impl Subject for Membership {
 impl Subject for Subjects {
     fn add_to(&self, subjects: &mut Subjects) {
         let Self { nodes, terms, entries, indexes, request, operations, values } = self;
-        subjects.add(&[&&nodes[..], &&terms[..], &&indexes[..], &&entries[..], &&operations[..]]);
+        nodes.as_slice().add_to(subjects);
+        terms.as_slice().add_to(subjects);
+        indexes.as_slice().add_to(subjects);
+        entries.as_slice().add_to(subjects);
+        operations.as_slice().add_to(subjects);
         subjects.request = subjects.request.or(*request);
         values.iter().for_each(|value| push_new(&mut subjects.values, value.clone()));
     }
@@ -190,6 +199,14 @@ impl<T: Subject> Subject for Option<T> {
 
 impl Subject for Quoted<'_> {
     fn add_to(&self, subjects: &mut Subjects) {
+        self.add_numbered_subjects(subjects);
+        self.add_quoted_values(subjects);
+    }
+}
+
+impl Quoted<'_> {
+    /// Adds the nodes, entries, indexes, operations and the request that the text names.
+    fn add_numbered_subjects(&self, subjects: &mut Subjects) {
         let words: Vec<&str> = self.0.split(|c: char| !c.is_alphanumeric() && c != '@').collect();
         let number = |word: &str| word.parse::<u64>().ok();
         for (position, word) in words.iter().enumerate() {
@@ -199,7 +216,9 @@ impl Subject for Quoted<'_> {
             };
             let node = name.strip_prefix('n').and_then(number).and_then(NodeId::try_new);
             subjects.add(&[&node, &node.zip(term.map(Term))]);
-            match (&words[..position], number(name), term) {
+            // A number before `@` is the index of an entry. What any other number means depends on the words before it.
+            let earlier_words = &words[..position];
+            match (earlier_words, number(name), term) {
                 (_, Some(index), Some(term)) => EntryId::new(term, index).add_to(subjects),
                 ([.., "index"], Some(index), _) => LogIndex(index).add_to(subjects),
                 ([.., "operation"], Some(operation), _) => OperationId(operation).add_to(subjects),
@@ -209,9 +228,18 @@ impl Subject for Quoted<'_> {
                 _ => {}
             }
         }
-        for quoted in ['"', '\''].into_iter().flat_map(|quote| self.0.split(quote).skip(1).step_by(2)) {
-            if 2 < quoted.len() && quoted.contains(|c: char| c.is_ascii_digit()) && !quoted.contains(' ') {
-                push_new(&mut subjects.values, quoted.to_owned());
+    }
+
+    /// Adds each word in quotes that is distinctive enough to search a trace for.
+    fn add_quoted_values(&self, subjects: &mut Subjects) {
+        for quote in ['"', '\''] {
+            // Every second piece lies between two quotes.
+            for value in self.0.split(quote).skip(1).step_by(2) {
+                let has_digit = value.contains(|c: char| c.is_ascii_digit());
+                let is_one_word = !value.contains(' ');
+                if VALUE_LENGTH_MIN <= value.len() && has_digit && is_one_word {
+                    push_new(&mut subjects.values, value.to_owned());
+                }
             }
         }
     }

@@ -65,8 +65,8 @@ impl Violation {
         self
     }
 
-    /// Adds log patterns, and keeps the id from earlier releases' patterns matching. Call this after adding all other
-    /// evidence.
+    /// Adds the `current` log patterns. If earlier releases derived other patterns, the id that they gave this failure
+    /// still matches it. Call this after adding all other evidence.
     pub fn with_dual_templates(self, DualTemplates { current, released }: DualTemplates) -> Self {
         if current == released {
             return self.with_templates(current);
@@ -89,10 +89,11 @@ impl Violation {
 
     /// Describes this violation as 0.1.6 did.
     pub fn into_former(mut self) -> Box<FormerFailure> {
-        self.evidence.former.0.take().unwrap_or_else(|| {
-            self.evidence.rule = self.named_rule();
-            Box::new(FormerFailure { property: self.property, evidence: *self.evidence })
-        })
+        if let Some(former) = self.evidence.former.0.take() {
+            return former;
+        }
+        self.evidence.rule = self.named_rule();
+        Box::new(FormerFailure { property: self.property, evidence: *self.evidence })
     }
 
     /// The broken rule or, if none is set, the rule that stands for the whole property.
@@ -119,12 +120,12 @@ impl Violation {
 
     /// Suggests the rule's declaration only if declaring it would allow these events.
     pub(crate) fn allowed_if_declared(self, is_allowed: bool) -> Self {
-        Self { declaration: self.declaration.filter(|_| is_allowed), ..self }
+        if is_allowed { self } else { Self { declaration: None, ..self } }
     }
 
     /// Suggests `declaration` instead, if declaring it would allow these events.
     pub(crate) fn or_allowed_by(self, declaration: &'static str, is_allowed: bool) -> Self {
-        Self { declaration: is_allowed.then_some(declaration).or(self.declaration), ..self }
+        if is_allowed { Self { declaration: Some(declaration), ..self } } else { self }
     }
 }
 
@@ -156,9 +157,11 @@ impl PropertyRule {
 impl FormerFailure {
     /// Whether the two differ in anything that an id is made from, apart from lasting errors.
     pub fn gives_other_id_than(&self, violation: &Violation) -> bool {
-        let [former, current] = [&self.evidence, &*violation.evidence];
+        let former = &self.evidence;
+        let current = &*violation.evidence;
+        let rule_matters = self.property != Property::NoPanic;
         self.property != violation.property
-            || self.property != Property::NoPanic && former.rule != violation.named_rule()
+            || (rule_matters && former.rule != violation.named_rule())
             || former.templates.0 != current.templates.0
             || former.signature != current.signature
             || former.kind_of_fact != current.kind_of_fact

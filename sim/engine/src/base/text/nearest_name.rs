@@ -3,6 +3,18 @@
 /// No valid name is longer than this, and a comparison takes time proportional to the product of the lengths.
 const GIVEN_LENGTH_MAX: usize = 40;
 
+/// A misspelt name may have one typing error for this many characters.
+const CHARACTERS_PER_TYPO: usize = 3;
+
+/// The length from which it means something that one name is part of another.
+const PART_LENGTH_MIN: usize = 4;
+
+/// The length from which the rest of a word, after a negating prefix, counts as a word itself.
+const STEM_LENGTH_MIN: usize = 3;
+
+/// Like [`CHARACTERS_PER_TYPO`], for such a stem.
+const STEM_CHARACTERS_PER_TYPO: usize = 4;
+
 /// Words and prefixes that reverse the meaning of a name.
 const NEGATIONS: [&str; 11] =
     ["un", "no", "non", "not", "dis", "never", "disable", "skip", "without", "stop", "end"];
@@ -51,21 +63,36 @@ pub fn nearest_of<'a>(
     if given.chars().nth(GIVEN_LENGTH_MAX).is_some() {
         return None;
     }
-    let plain = |name: &str| name.to_lowercase().replace(['-', ' '], "_");
     let names: Vec<&str> = names.filter(|name| !are_opposites(given, name)).collect();
-    let given = plain(given);
-    let distance = |name: &str| strsim::damerau_levenshtein(&given, &plain(name));
-    let near = names.iter().map(|name| (distance(name), *name)).min_by_key(|(distance, _)| *distance);
-    let limit = (given.chars().count() / 3).max(1);
-    let near = near.filter(|(distance, _)| *distance <= limit).map(|(_, name)| name);
-    near.or_else(|| {
-        let related = |name: &str| name.contains(&given) || given.contains(name);
-        let mut related =
-            names.iter().filter(|name| given.len() > 3 && name.len() > 3 && related(&plain(name)));
-        let first = *related.next()?;
-        let is_unique = related.next().is_none();
-        (is_unique && is_plausible(first)).then_some(first)
-    })
+    let given = normalized(given);
+    if let Some(name) = with_fewest_typos(&given, &names) {
+        return Some(name);
+    }
+    only_overlapping(&given, &names).filter(|name| is_plausible(name))
+}
+
+fn normalized(name: &str) -> String {
+    name.to_lowercase().replace(['-', ' '], "_")
+}
+
+/// The name that is the fewest typing errors away from the normalized name `given`, unless even that is too many.
+fn with_fewest_typos<'a>(given: &str, names: &[&'a str]) -> Option<&'a str> {
+    let typos_for = |name: &str| strsim::damerau_levenshtein(given, &normalized(name));
+    let (typos, name) = names.iter().map(|name| (typos_for(name), *name)).min_by_key(|(typos, _)| *typos)?;
+    let typos_max = (given.chars().count() / CHARACTERS_PER_TYPO).max(1);
+    (typos <= typos_max).then_some(name)
+}
+
+/// The name that contains the normalized name `given` or is part of it, if there is exactly one.
+fn only_overlapping<'a>(given: &str, names: &[&'a str]) -> Option<&'a str> {
+    if given.len() < PART_LENGTH_MIN {
+        return None;
+    }
+    let overlaps = |name: &str| name.contains(given) || given.contains(name);
+    let mut overlapping =
+        names.iter().filter(|name| PART_LENGTH_MIN <= name.len() && overlaps(&normalized(name)));
+    let first = *overlapping.next()?;
+    overlapping.next().is_none().then_some(first)
 }
 
 /// Whether two names that look alike mean opposite things, so that neither may be suggested for the other.
@@ -78,15 +105,35 @@ pub fn are_opposites(one: &str, other: &str) -> bool {
 
 /// Whether the words in `one` negate those in `other`, or include the opposite of one of them.
 fn reverses(one: &[String], other: &[String]) -> bool {
-    let has_start = |words: &[String], start: &str| words.iter().any(|word| word.starts_with(start));
-    let is_only_in = |start: &str, has, lacks| has_start(has, start) && !has_start(lacks, start);
-    let negates = |negation: &&str| {
-        one.iter().any(|word| word == negation) && !has_start(other, negation)
-            || one.concat().strip_prefix(negation) == Some(&other.concat())
-    };
-    NEGATIONS.iter().any(negates)
-        || one.iter().any(|word| !other.contains(word) && other.iter().any(|it| is_negation_of(word, it)))
-        || OPPOSITES.iter().any(|[a, b]| is_only_in(a, one, other) && is_only_in(b, other, one))
+    adds_negation(one, other) || negates_a_word(one, other) || has_opposite_word(one, other)
+}
+
+/// Whether `one` has a negation that `other` lacks, as in `no_retry` and `retry`.
+fn adds_negation(one: &[String], other: &[String]) -> bool {
+    NEGATIONS.into_iter().any(|negation| {
+        let is_extra_word = one.iter().any(|word| word == negation) && !any_starts_with(other, negation);
+        let is_prefix_of_whole_name = one.concat().strip_prefix(negation) == Some(&other.concat());
+        is_extra_word || is_prefix_of_whole_name
+    })
+}
+
+/// Whether a word that only `one` has negates a word of `other`, as in `is_unsafe` and `is_safe`.
+fn negates_a_word(one: &[String], other: &[String]) -> bool {
+    let mut own_words = one.iter().filter(|word| !other.contains(word));
+    own_words.any(|word| other.iter().any(|other_word| is_negation_of(word, other_word)))
+}
+
+/// Whether only `one` has the first word of a pair of opposites, and only `other` the second, as in `min_size` and `max_size`.
+fn has_opposite_word(one: &[String], other: &[String]) -> bool {
+    OPPOSITES.iter().any(|[first, second]| {
+        let only_one_has_first = any_starts_with(one, first) && !any_starts_with(other, first);
+        let only_other_has_second = any_starts_with(other, second) && !any_starts_with(one, second);
+        only_one_has_first && only_other_has_second
+    })
+}
+
+fn any_starts_with(words: &[String], start: &str) -> bool {
+    words.iter().any(|word| word.starts_with(start))
 }
 
 /// Whether `word` is `other` with a negating prefix. `other` may be misspelled, or have another ending.
@@ -94,7 +141,9 @@ fn is_negation_of(word: &str, other: &str) -> bool {
     let mut stems = NEGATING_PREFIXES.iter().filter_map(|prefix| word.strip_prefix(prefix));
     stems.any(|stem| {
         let distance = strsim::damerau_levenshtein(stem, other);
-        2 < stem.len() && distance <= stem.len() / 4 && distance < strsim::damerau_levenshtein(word, other)
+        let is_similar = STEM_LENGTH_MIN <= stem.len() && distance <= stem.len() / STEM_CHARACTERS_PER_TYPO;
+        // The prefix is a negation only if removing it makes the words more alike.
+        is_similar && distance < strsim::damerau_levenshtein(word, other)
     })
 }
 

@@ -41,13 +41,15 @@ pub fn entry_count(number: u64) -> String {
 /// Lists as many items as fit into `width` characters, as in `a, b, and 7 more (see HINT)`. If none fits, shows the first
 /// item without the hint.
 pub fn first_items(items: &[String], width: usize, hint: &str) -> String {
-    let with = |shown: usize, hint: &str| match items.len() - shown {
+    let list_first = |shown: usize, hint: &str| match items.len() - shown {
         0 => items.join(", "),
         more if hint.is_empty() => format!("{}, and {more} more", items[..shown].join(", ")),
         more => format!("{}, and {more} more (see {hint})", items[..shown].join(", ")),
     };
-    let mut longest_first = (1..=items.len().min(width)).rev().map(|shown| with(shown, hint));
-    longest_first.find(|text| text.chars().count() <= width).unwrap_or_else(|| with(items.len().min(1), ""))
+    let mut longest_first = (1..=items.len().min(width)).rev().map(|shown| list_first(shown, hint));
+    longest_first
+        .find(|text| text.chars().count() <= width)
+        .unwrap_or_else(|| list_first(items.len().min(1), ""))
 }
 
 /// Joins items into an English list, as in `n1, n2 and n3`.

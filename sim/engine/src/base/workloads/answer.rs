@@ -83,6 +83,7 @@ impl Answer {
             Command::Use { .. } => AnswerKind::Accepted,
             _ => command.operation().map_or(AnswerKind::Done, |row| row.answer),
         };
+        // `answer` is `None` if the JSON is malformed, and the error then says what was `expected`.
         let (answer, expected) = match kind {
             _ if matches!(command, Command::Acquire { .. } | Command::Renew { .. })
                 && let Some(fields) = object(json) =>
@@ -90,25 +91,26 @@ impl Answer {
                 (stated_lease(&fields), r#"such as {"valid_ms":950}, perhaps with a `token` from 1 on"#)
             }
             AnswerKind::Value => (optional(json, from_json).map(Self::Value), "a value, or null"),
-            AnswerKind::Swapped => (truth(json).map(Self::Swapped), "true or false"),
-            AnswerKind::Sum => {
-                (optional(json, integer).map(|sum| Self::Sum(sum.unwrap_or(0))), "a whole number, or null")
-            }
+            AnswerKind::Swapped => (boolean(json).map(Self::Swapped), "true or false"),
+            AnswerKind::Sum => (
+                optional(json, parse_number).map(|sum| Self::Sum(sum.unwrap_or(0))),
+                "a whole number, or null",
+            ),
             AnswerKind::Lists => {
                 (lists(json, command).map(Self::Lists), "an array with one list for each read")
             }
             AnswerKind::Position => (
-                integer(json).map(|position| Self::Position(Some(position))),
+                parse_number(json).map(|position| Self::Position(Some(position))),
                 "a position, which is a whole number from 0",
             ),
             AnswerKind::OptionalPosition => {
-                (optional(json, integer).map(Self::Position), "a position, or null")
+                (optional(json, parse_number).map(Self::Position), "a position, or null")
             }
             AnswerKind::Entries => {
                 (entries(json).map(Self::Entries), r#"such as {"entries":[{"position":7,"value":"x"}]}"#)
             }
             AnswerKind::Grant => {
-                let token = integer(json).filter(|token| 0 < *token).map(Self::Token);
+                let token = parse_number(json).filter(|token| 0 < *token).map(Self::Token);
                 (token.or_else(|| acceptance(json)), "a token from 1 on, true, or false")
             }
             AnswerKind::Accepted => (acceptance(json), "true or false"),
@@ -132,12 +134,13 @@ impl Answer {
             Self::Lease { token: None, valid_ms } => json!({"valid_ms": valid_ms}),
             Self::Sum(sum) => json!(sum),
             Self::Lists(lists) => {
-                lists.iter().map(|list| Json::from_iter(list.iter().map(|it| to_json(it)))).collect()
+                lists.iter().map(|list| Json::from_iter(list.iter().map(|item| to_json(item)))).collect()
             }
             Self::Position(position) => json!(position),
             Self::Entries(Entries { entries, trimmed, has_ended, from }) => {
-                let entries =
-                    entries.iter().map(|it| json!({"position": it.position, "value": value(&it.value)}));
+                let entries = entries
+                    .iter()
+                    .map(|entry| json!({"position": entry.position, "value": value(&entry.value)}));
                 let fields = [
                     ("entries", entries.collect()),
                     ("from", json!(from)),
@@ -154,8 +157,8 @@ impl Answer {
         match &mut self {
             Self::Value(value) => value.iter_mut().for_each(values::shorten),
             Self::Lists(lists) => lists.iter_mut().flatten().for_each(values::shorten),
-            Self::Entries(part) => {
-                part.entries.iter_mut().flat_map(|it| &mut it.value).for_each(values::shorten)
+            Self::Entries(batch) => {
+                batch.entries.iter_mut().flat_map(|entry| &mut entry.value).for_each(values::shorten)
             }
             Self::Done
             | Self::Swapped(_)
@@ -181,7 +184,7 @@ impl Answer {
             Self::Lease { token, valid_ms } => Checked::Lease { token: *token, valid_ms: *valid_ms },
             Self::Accepted(is_accepted) => Checked::Accepted(*is_accepted),
             Self::Lists(lists) => Checked::Lists(
-                lists.iter().map(|list| list.iter().map(|it| checked_value(it)).collect()).collect(),
+                lists.iter().map(|list| list.iter().map(|item| checked_value(item)).collect()).collect(),
             ),
             Self::Position(position) => Checked::Position(*position),
             Self::Entries(Entries { entries, trimmed, has_ended, from }) => Checked::Entries {
@@ -199,11 +202,11 @@ fn optional<T>(json: &Json, read: fn(&Json) -> Option<T>) -> Option<Option<T>> {
     if json.is_null() || json == "" { Some(None) } else { read(json).map(Some) }
 }
 
-fn integer<T: std::str::FromStr>(json: &Json) -> Option<T> {
+fn parse_number<T: std::str::FromStr>(json: &Json) -> Option<T> {
     from_json(json)?.trim().parse().ok()
 }
 
-fn truth(json: &Json) -> Option<bool> {
+fn boolean(json: &Json) -> Option<bool> {
     match from_json(json).as_deref() {
         Some("true" | "1") => Some(true),
         Some("false" | "0") => Some(false),
@@ -214,7 +217,7 @@ fn truth(json: &Json) -> Option<bool> {
 /// Parses a yes-or-no answer. Besides booleans, it accepts `OK` and null, which is how Redis answers.
 fn acceptance(json: &Json) -> Option<Answer> {
     let is_ok = json.as_str().is_some_and(|text| text.eq_ignore_ascii_case("ok"));
-    Some(Answer::Accepted(is_ok || optional(json, truth)?.unwrap_or(false)))
+    Some(Answer::Accepted(is_ok || optional(json, boolean)?.unwrap_or(false)))
 }
 
 /// Parses a JSON object, which may be wrapped in a string because a client command printed it.
@@ -227,9 +230,9 @@ fn stated_lease(fields: &Map<String, Json>) -> Option<Answer> {
     if fields.keys().any(|name| name != "token" && name != "valid_ms") {
         return None;
     }
-    let token = optional(fields.get("token").unwrap_or(&Json::Null), integer::<NonZeroU64>)?;
+    let token = optional(fields.get("token").unwrap_or(&Json::Null), parse_number::<NonZeroU64>)?;
     let valid_ms = fields.get("valid_ms")?;
-    let valid_ms = valid_ms.as_f64().or_else(|| integer(valid_ms)).filter(|it| it.is_finite())?;
+    let valid_ms = valid_ms.as_f64().or_else(|| parse_number(valid_ms)).filter(|ms| ms.is_finite())?;
     Some(Answer::Lease { token: token.map(NonZeroU64::get), valid_ms: valid_ms.ceil() as i64 })
 }
 
@@ -247,12 +250,17 @@ fn lists(json: &Json, command: &Command) -> Option<Vec<Vec<String>>> {
             Some(text.split([' ', ',']).filter(|value| !value.is_empty()).map(str::to_owned).collect())
         }
     };
-    json.as_array().filter(|lists| lists.len() == reads)?.iter().map(list).collect()
+    let lists = json.as_array()?;
+    if lists.len() != reads {
+        return None;
+    }
+    lists.iter().map(list).collect()
 }
 
 fn entries(json: &Json) -> Option<Entries> {
-    let entry =
-        |json: &Json| Some(Entry::new(integer(&json["position"])?, optional(&json["value"], from_json)?));
+    let entry = |json: &Json| {
+        Some(Entry::new(parse_number(&json["position"])?, optional(&json["value"], from_json)?))
+    };
     let is_known = |name: &String| ["entries", "trimmed", "ended", "from"].contains(&name.as_str());
     if !json.as_object()?.keys().all(is_known) {
         return None;
@@ -260,9 +268,9 @@ fn entries(json: &Json) -> Option<Entries> {
     let items = optional(&json["entries"], |list| list.as_array().cloned())?.unwrap_or_default();
     Some(Entries {
         entries: items.iter().map(entry).collect::<Option<_>>()?,
-        trimmed: optional(&json["trimmed"], integer)?,
-        has_ended: optional(&json["ended"], truth)?.unwrap_or(false),
-        from: optional(&json["from"], integer)?,
+        trimmed: optional(&json["trimmed"], parse_number)?,
+        has_ended: optional(&json["ended"], boolean)?.unwrap_or(false),
+        from: optional(&json["from"], parse_number)?,
     })
 }
 

@@ -125,6 +125,7 @@ pub enum Start {
     End(i64),
 }
 
+/// The default of `wait_ms`.
 fn usual_wait() -> u32 {
     100
 }
@@ -194,7 +195,7 @@ impl Command {
             Self::Add { key, value } => Checked::Add { key: name(key), amount: *value },
             Self::ReadCounter { key } => Checked::ReadCounter { key: name(key) },
             Self::Transaction { accesses } => {
-                Checked::Transaction(Vec::from_iter(accesses.iter().map(|it| match it {
+                Checked::Transaction(Vec::from_iter(accesses.iter().map(|access| match access {
                     Access::Read { key } => ListAccess::Read(name(key)),
                     Access::Append { key, value } => ListAccess::Append(name(key), checked_value(value)),
                     _ => unreachable!("the lint demands an arm for each variant"),
@@ -225,7 +226,9 @@ impl Command {
     /// Parses a command in a scenario, and rejects the commands and fields that only the simulator may use.
     pub fn parse(text: &str) -> Result<Command, String> {
         let json = serde_json::from_str::<serde_json::Value>(text).unwrap_or_default();
-        match Self::deserialize(json).map_err(|error| error.to_string().replace(", `settle`", ""))? {
+        // Serde's error lists every `type`, so remove the one that users may not write.
+        let hide_settle = |error: serde_json::Error| error.to_string().replace(", `settle`", "");
+        match Self::deserialize(json).map_err(hide_settle)? {
             Self::Settle {} => Err("only the simulator decides when a server has had time to settle".into()),
             Self::Transaction { accesses } if accesses.is_empty() => {
                 Err("a transaction needs an access".into())
@@ -261,7 +264,9 @@ impl Command {
     /// Whether the command leaves the data unchanged.
     pub fn is_read(&self) -> bool {
         match self {
-            Self::Transaction { accesses } => accesses.iter().all(|it| matches!(it, Access::Read { .. })),
+            Self::Transaction { accesses } => {
+                accesses.iter().all(|access| matches!(access, Access::Read { .. }))
+            }
             _ => self.operation().is_some_and(|operation| operation.only_reads),
         }
     }

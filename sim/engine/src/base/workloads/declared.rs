@@ -221,7 +221,8 @@ impl Workload {
         let options = &self.options;
         let name = self.kind.name();
         let allowed = option_names(self.kind);
-        let optional = Vec::from_iter(self.kind.operations().filter(|it| it.is_optional).map(|it| it.name));
+        let optional_operations = self.kind.operations().filter(|operation| operation.is_optional);
+        let optional = Vec::from_iter(optional_operations.map(|operation| operation.name));
         let given = [
             ("without", !options.without.is_empty()),
             ("stale_reads", options.stale_reads),
@@ -243,7 +244,8 @@ impl Workload {
                 "the workload `{name}` has no option `{option}`; its options are: {}",
                 allowed.join(", ")
             ))
-        } else if let Some(operation) = options.without.iter().find(|it| !optional.contains(&it.as_str())) {
+        } else if let Some(operation) = options.without.iter().find(|name| !optional.contains(&name.as_str()))
+        {
             Err(format!(
                 "the workload `{name}` cannot do without {operation:?}; its optional operations are: {}",
                 optional.join(", ")
@@ -287,15 +289,19 @@ impl Workload {
 
     /// The `type` of each of its operations.
     pub fn operations(&self) -> Vec<&'static str> {
-        let has = |name: &&str| !self.lacks(name) && (*name != "tombstone" || self.options.tombstones);
-        self.kind.operations().map(|operation| operation.name).filter(has).collect()
+        let is_enabled = |name: &str| name != "tombstone" || self.options.tombstones;
+        let names = self.kind.operations().map(|operation| operation.name);
+        names.filter(|name| is_enabled(name) && !self.lacks(name)).collect()
     }
 
     /// Whether a client may give this command.
     pub fn has(&self, command: &Command) -> bool {
-        let is_ahead = matches!(command, Command::Subscribe { from: Start::End(1..), .. });
-        let is_use = self.kind == Kind::Lock && matches!(command, Command::Use { .. });
-        is_use || self.operations().contains(&command.name()) && (!is_ahead || self.options.starts_ahead)
+        match command {
+            // The simulator answers `use`, so it is not among the operations of a lock.
+            Command::Use { .. } if self.kind == Kind::Lock => true,
+            Command::Subscribe { from: Start::End(1..), .. } if !self.options.starts_ahead => false,
+            _ => self.operations().contains(&command.name()),
+        }
     }
 }
 

@@ -23,7 +23,11 @@ pub(crate) fn with_size(number: u64, size: u64) -> String {
 pub fn without_size(value: &str) -> Option<(&str, u64)> {
     let (number, size) = value.split_once('_')?;
     let is_digits = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
-    let size = size.parse().ok().filter(|_| is_digits(number) && is_digits(size))?;
+    if !is_digits(number) || !is_digits(size) {
+        return None;
+    }
+    let size: u64 = size.parse().ok()?;
+    // A short form is shorter than the value that it stands for.
     ((value.len() as u64) < size).then_some((number, size))
 }
 
@@ -38,6 +42,7 @@ pub(super) fn pad(value: &mut String) {
 
 /// Turns a padded value into its short form. A damaged value becomes a text that no client has written.
 pub(super) fn shorten(value: &mut String) {
+    // A padded value looks like `7_4096_qzk…`, so its short form ends at the second underscore.
     let end = value.match_indices('_').nth(1).map_or(value.len(), |(position, _)| position);
     let short = value[..end].to_owned();
     if without_size(&short).is_some() {
