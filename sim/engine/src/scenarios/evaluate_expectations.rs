@@ -47,8 +47,9 @@ impl Missed {
     pub(crate) fn new(expected: impl Into<Sentence>, found: impl Into<Sentence>) -> Self {
         let expected = expected.into();
         let found = found.into();
-        let whole = Self::whole(format!("expected {expected}").about(&[&expected, &found]));
-        Self { text: format!("{}; {found}", whole.text), ..whole }
+        // The evidence holds only what was expected. What was found goes into the text.
+        let missed = Self::whole(format!("expected {expected}").about(&[&expected, &found]));
+        Self { text: format!("{}; {found}", missed.text), ..missed }
     }
 
     /// Creates a miss from a single sentence, without a separate part for what was found.
@@ -76,8 +77,8 @@ pub fn holds(predicate: &Predicate, state: &RunState<'_>) -> Result<(), String> 
 pub(crate) fn check(predicate: &Predicate, state: &RunState<'_>) -> Result<(), Missed> {
     match predicate {
         Predicate::LeaderExists(wanted) => leader_exists(*wanted, state),
-        Predicate::Leads(node) => role(*node, true, state),
-        Predicate::DoesNotLead(node) => role(*node, false, state),
+        Predicate::Leads(node) => leads(*node, state),
+        Predicate::DoesNotLead(node) => does_not_lead(*node, state),
         Predicate::VotedFor { node, candidate } => voted_for(*node, *candidate, state),
         Predicate::TermAtMost(most) => {
             let highest = state.running().max_by_key(|view| view.term);
@@ -155,8 +156,9 @@ impl RunState<'_> {
         for (position, (up, view)) in self.nodes.iter().enumerate() {
             let comma = if position > 0 { ", " } else { "" };
             let node = view.node;
-            subjects.add(&[&node, &up.then_some((node, view.term))]);
+            subjects.add(&[&node]);
             let written = if *up {
+                subjects.add(&[&(node, view.term)]);
                 write!(words, "{comma}{node}@{} {}", view.term, view.role.name())
             } else {
                 write!(words, "{comma}{node} down")
@@ -177,14 +179,17 @@ fn leader_exists(wanted: bool, state: &RunState<'_>) -> Result<(), Missed> {
     require(found == wanted, || expected.to_owned(), || state.roles())
 }
 
-fn role(node: u64, leads: bool, state: &RunState<'_>) -> Result<(), Missed> {
-    let expected =
-        || format!("n{node} {}to lead", if leads { "" } else { "not " }).about(&[&NodeId::try_new(node)]);
-    match state.node(node) {
-        Ok(view) => require((view.role == Role::Leader) == leads, expected, || state.roles()),
-        // A node that is down is not a leader.
-        Err(why) => require(!leads, expected, || why),
-    }
+fn leads(node: u64, state: &RunState<'_>) -> Result<(), Missed> {
+    let expected = || format!("n{node} to lead").about(&[&NodeId::try_new(node)]);
+    let view = state.node(node).map_err(|why| Missed::new(expected(), why))?;
+    require(view.role == Role::Leader, expected, || state.roles())
+}
+
+fn does_not_lead(node: u64, state: &RunState<'_>) -> Result<(), Missed> {
+    let expected = || format!("n{node} not to lead").about(&[&NodeId::try_new(node)]);
+    // A node that is down is not a leader.
+    let Ok(view) = state.node(node) else { return Ok(()) };
+    require(view.role != Role::Leader, expected, || state.roles())
 }
 
 fn voted_for(node: u64, candidate: u64, state: &RunState<'_>) -> Result<(), Missed> {
@@ -192,13 +197,11 @@ fn voted_for(node: u64, candidate: u64, state: &RunState<'_>) -> Result<(), Miss
         format!("n{node} to have voted for n{candidate}")
             .about(&[&NodeId::try_new(node), &NodeId::try_new(candidate)])
     };
-    match state.node(node) {
-        Ok(view) => require(view.vote.is_some_and(|vote| vote.get() == candidate), expected, || {
-            let vote = view.vote.map_or("has not voted".to_owned(), |vote| format!("voted for {vote}"));
-            format!("n{node}@{} {vote}", view.term).about(&[&(view.node, view.term), &view.vote])
-        }),
-        Err(why) => require(false, expected, || why),
-    }
+    let view = state.node(node).map_err(|why| Missed::new(expected(), why))?;
+    require(view.vote.is_some_and(|vote| vote.get() == candidate), expected, || {
+        let vote = view.vote.map_or("has not voted".to_owned(), |vote| format!("voted for {vote}"));
+        format!("n{node}@{} {vote}", view.term).about(&[&(view.node, view.term), &view.vote])
+    })
 }
 
 fn log(node: u64, terms: &[u64], state: &RunState<'_>) -> Result<(), Missed> {
@@ -214,25 +217,30 @@ fn log(node: u64, terms: &[u64], state: &RunState<'_>) -> Result<(), Missed> {
 fn converged(wanted: bool, state: &RunState<'_>) -> Result<(), Missed> {
     let members: Vec<&View> = state.members().collect();
     let Some(first) = members.first() else {
+        // A cluster without running members counts as converged.
         return require(wanted, || NOT_CONVERGED.to_owned(), || "no member runs".to_owned());
     };
     // If two logs end in the same entry, they are identical (Raft §5.3).
-    let equal = |view: &&View| {
+    let is_caught_up = |view: &&View| {
         view.applied == view.last.index && (view.last, view.state_hash) == (first.last, first.state_hash)
     };
     let expected = if wanted { "equal logs, all applied" } else { NOT_CONVERGED };
-    require(members.iter().all(equal) == wanted, || expected.to_owned(), || progress_of(&members))
+    require(members.iter().all(is_caught_up) == wanted, || expected.to_owned(), || progress_of(&members))
 }
 
 /// Says how far each member's log reaches, and how much of it is applied.
 fn progress_of(members: &[&View]) -> Sentence {
     let describe = |view: &&View| match (view.term, view.last.term) {
+        // A system without terms shows no log.
         (Term::ZERO, Term::ZERO) => format!("{} has applied {}", view.node, entry_count(view.applied.0)),
         _ => format!("{} ends at {}, applied {}", view.node, view.last, view.applied),
     };
     let mut subjects = Subjects::default();
     for view in members {
-        subjects.add(&[&view.node, &(view.last.term != Term::ZERO).then_some(view.last)]);
+        subjects.add(&[&view.node]);
+        if view.last.term != Term::ZERO {
+            subjects.add(&[&view.last]);
+        }
     }
     members.iter().map(describe).collect::<Vec<_>>().join(", ").about(&[&subjects])
 }
@@ -246,7 +254,7 @@ fn membership(
     select: impl Fn(&Membership) -> &[NodeId],
 ) -> Result<(), Missed> {
     let expected = || format!("the {what} to be {wanted:?}");
-    let Some(view) = state.leader() else { return require(false, expected, || state.roles()) };
+    let Some(view) = state.leader() else { return Err(Missed::new(expected(), state.roles())) };
     let mut wanted = wanted.to_vec();
     wanted.sort_shared();
     let found: Vec<u64> = select(&view.membership).iter().map(|node| node.get()).collect();
@@ -261,13 +269,9 @@ fn snapshot(node: u64, entries: u64, state: &RunState<'_>) -> Result<(), Missed>
         format!("n{node}'s snapshot to reach index {entries}")
             .about(&[&NodeId::try_new(node), &LogIndex(entries)])
     };
-    match state.node(node) {
-        Ok(view) => {
-            let found = view.snapshot.map_or(0, |last| last.index.0);
-            require(entries <= found, expected, || format!("it reaches {found}"))
-        }
-        Err(why) => require(false, expected, || why),
-    }
+    let view = state.node(node).map_err(|why| Missed::new(expected(), why))?;
+    let found = view.snapshot.map_or(0, |last| last.index.0);
+    require(entries <= found, expected, || format!("it reaches {found}"))
 }
 
 fn answered(client: u32, with: &str, state: &RunState<'_>) -> Result<(), Missed> {
@@ -277,8 +281,7 @@ fn answered(client: u32, with: &str, state: &RunState<'_>) -> Result<(), Missed>
         Some(Completion::Unknown) => "(unknown)".to_owned(),
         Some(Completion::Failed) => "(failed)".to_owned(),
         None => {
-            let found = || format!("no operation of client {client} has ended");
-            return require(false, expected, found);
+            return Err(Missed::new(expected(), format!("no operation of client {client} has ended")));
         }
     };
     require(found == with, expected, || format!("it was {}", in_one_line(&found)).about(&[&Quoted(&found)]))

@@ -69,10 +69,13 @@ pub struct Cause {
 impl Exchange {
     /// Whether the exchange contains the words that an `interrupt_exchange` asks for.
     pub fn has_words(&self, request: &str, previous: &str, text: &str) -> bool {
-        let has_all =
-            |data: &[u8], wanted: &str| words(wanted.as_bytes()).all(|word| words(data).any(|it| it == word));
         has_all(&self.request, request) && has_all(&self.previous, previous) && has_all(&self.text, text)
     }
+}
+
+/// Whether `data` contains every word of `wanted`, in any order.
+fn has_all(data: &[u8], wanted: &str) -> bool {
+    words(wanted.as_bytes()).all(|wanted_word| words(data).any(|word| word == wanted_word))
 }
 
 /// Splits `data` into words, which are runs of letters, digits and underscores.

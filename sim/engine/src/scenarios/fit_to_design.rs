@@ -8,6 +8,7 @@ use crate::base::declarations::declaration::Declaration;
 use crate::base::declarations::design::{DeclaredDesign, Timeouts};
 use crate::base::time::Span;
 use std::borrow::Cow;
+use std::ops::RangeInclusive;
 
 impl Cluster {
     fn timeouts(&self) -> Timeouts {
@@ -41,13 +42,14 @@ impl DeclaredDesign {
         }
         if let Some(own) = self.timeouts.filter(|own| *own != scenario.cluster.timeouts()) {
             let Scenario { cluster, liveness, .. } = scenario.to_mut();
-            // If the system's elections are slower, it needs more time to recover. But a time that was chosen for the
-            // default timeouts, and is not the usual one, stays exact.
-            if let Some(within) = &mut liveness.within
-                && (*within == Liveness::USUAL_WITHIN || cluster.timeouts() != Cluster::default().timeouts())
-                && cluster.election_timeout_max < own.election_max
-            {
-                *within = within.scaled(cluster.election_timeout_max, own.election_max);
+            if let Some(within) = &mut liveness.within {
+                // Give a system with slower elections more time to recover, unless the author chose this time on purpose.
+                let has_default_timeouts = cluster.timeouts() == Cluster::default().timeouts();
+                let is_exact = has_default_timeouts && *within != Liveness::USUAL_WITHIN;
+                let elects_slower = cluster.election_timeout_max < own.election_max;
+                if elects_slower && !is_exact {
+                    *within = within.scaled(cluster.election_timeout_max, own.election_max);
+                }
             }
             cluster.election_timeout_min = own.election_min;
             self.shape(cluster);
@@ -95,18 +97,7 @@ impl Declaration {
     pub fn conflict_with(&self, scenario: &Scenario) -> Option<&'static str> {
         let design = &self.design;
         let cluster = &scenario.cluster;
-        let has =
-            |is_wanted: fn(&Action) -> bool| scenario.timeline.iter().any(|event| is_wanted(&event.action));
-        let voters = cluster.nodes - cluster.learners.len() as u64;
-        let changes_members = scenario.liveness.recovery_check
-            || has(|action| matches!(action, Action::ChangeMembership { .. }));
-        let expected = scenario.expect.iter().filter_map(|expectation| match &expectation.that {
-            Predicate::Voters(voters) => Some(voters.len() as u64),
-            _ => None,
-        });
-        let fewest_voters = expected.fold(voters, u64::min);
-        let most_voters = if changes_members { cluster.servers() } else { voters };
-        let sizes = fewest_voters..=most_voters;
+        let sizes = voter_counts(scenario);
         if !sizes.clone().all(|size| self.supports_voters(size)) {
             return Some("cluster_sizes");
         }
@@ -118,15 +109,6 @@ impl Declaration {
             let is_majority = |quorum| design.quorums.size(quorum, size as usize) as u64 == size / 2 + 1;
             is_majority(Quorum::Election) && is_majority(Quorum::Commit)
         };
-        // If all nodes campaign at boot, any of them may win immediately, and there may be several elections in a row.
-        let needs_calm_start = has(|action| matches!(action, Action::Campaign(_)))
-            || scenario.expect.iter().any(|expectation| match expectation.that {
-                Predicate::ElectionsAtMost(_) | Predicate::TermAtMost(_) => true,
-                Predicate::LeaderExists(false) => {
-                    expectation.at.is_some_and(|at| at < cluster.election_timeout_min)
-                }
-                _ => false,
-            });
         let conflicts = [
             ("quorums", !sizes.clone().all(has_majorities)),
             (
@@ -134,11 +116,40 @@ impl Declaration {
                 design.leases_need_pre_vote && cluster.lease_drift.is_some() && !cluster.pre_vote,
             ),
             ("always_on", design.overrides_features_of(cluster)),
-            ("campaigns_at_boot", design.campaigns_at_boot && needs_calm_start),
+            ("campaigns_at_boot", design.campaigns_at_boot && needs_calm_start(scenario)),
             ("timeouts", design.timeouts.is_some_and(|own| !elects_as_soon(own, cluster.timeouts()))),
         ];
         conflicts.into_iter().find(|(_, conflicts)| *conflicts).map(|(name, _)| name)
     }
+}
+
+/// The numbers of voters that the cluster may have during a scenario.
+fn voter_counts(scenario: &Scenario) -> RangeInclusive<u64> {
+    let cluster = &scenario.cluster;
+    let initial = cluster.nodes - cluster.learners.len() as u64;
+    let expected = scenario.expect.iter().filter_map(|expectation| match &expectation.that {
+        Predicate::Voters(voters) => Some(voters.len() as u64),
+        _ => None,
+    });
+    let changes_members = scenario.liveness.recovery_check
+        || scenario.timeline.iter().any(|event| matches!(event.action, Action::ChangeMembership { .. }));
+    let fewest = expected.fold(initial, u64::min);
+    let most = if changes_members { cluster.servers() } else { initial };
+    fewest..=most
+}
+
+/// Whether a scenario relies on nodes waiting for their first timeout. If all nodes campaign at boot, any of them may win
+/// immediately, and there may be several elections in a row.
+fn needs_calm_start(scenario: &Scenario) -> bool {
+    let chooses_candidate = scenario.timeline.iter().any(|event| matches!(event.action, Action::Campaign(_)));
+    let limits_elections = scenario.expect.iter().any(|expectation| match expectation.that {
+        Predicate::ElectionsAtMost(_) | Predicate::TermAtMost(_) => true,
+        Predicate::LeaderExists(false) => {
+            expectation.at.is_some_and(|at| at < scenario.cluster.election_timeout_min)
+        }
+        _ => false,
+    });
+    chooses_candidate || limits_elections
 }
 
 /// Whether a system with its `own` timeouts elects and keeps a leader as well as one with the `written` ones, after both
@@ -146,5 +157,6 @@ impl Declaration {
 fn elects_as_soon(own: Timeouts, written: Timeouts) -> bool {
     let heartbeat = written.heartbeat.scaled(written.election_min, own.election_min);
     let max = written.election_max.scaled(written.election_min, own.election_min);
-    own.heartbeat <= heartbeat && (own.election_min.0.midpoint(max.0)..=max.0).contains(&own.election_max.0)
+    let middle_of_range = Span(own.election_min.0.midpoint(max.0));
+    own.heartbeat <= heartbeat && (middle_of_range..=max).contains(&own.election_max)
 }

@@ -10,8 +10,7 @@ const WIDTH: usize = 100;
 
 /// Formats `json`, which must be valid. Keeps the order of fields. The result ends with a newline.
 pub(super) fn format_json(json: &str) -> String {
-    let tree = parse_to_ast(json, &CollectOptions::default(), &ParseOptions::default());
-    let tree = tree.expect("the caller has JSON").value.expect("the caller has a value");
+    let tree = parse(json);
     let mut text = String::new();
     // The outermost object always has one line per field.
     write_expanded(&mut text, json, &tree, 0);
@@ -22,32 +21,45 @@ pub(super) fn format_json(json: &str) -> String {
 /// Removes the fields of `json` that have the same value in `defaults`. This applies to the outermost object, and to the
 /// objects directly inside it.
 pub(super) fn without_defaults(json: &str, defaults: &str) -> String {
-    let parse = |json| parse_to_ast(json, &CollectOptions::default(), &ParseOptions::default());
-    let tree = parse(json).expect("the caller has JSON").value.expect("the caller has a value");
-    let other = parse(defaults).expect("the caller has JSON").value.expect("the caller has a value");
-    fields_without((json, &tree), (defaults, &other), true).expect("the caller has two objects")
+    let inner_levels = 1;
+    changed_fields(json, &parse(json), defaults, &parse(defaults), inner_levels)
+        .expect("the caller has two objects")
 }
 
-/// Writes an object without the fields that are equal in `other`. Returns `None` if either value is not an object.
-fn fields_without(
-    (json, value): (&str, &Value<'_>),
-    (defaults, other): (&str, &Value<'_>),
-    outermost: bool,
+fn parse(json: &str) -> Value<'_> {
+    let tree = parse_to_ast(json, &CollectOptions::default(), &ParseOptions::default());
+    tree.expect("the caller has JSON").value.expect("the caller has a value")
+}
+
+/// Writes the object `value` without the fields that are equal in `default_value`, and does the same for `inner_levels` levels
+/// of nested objects. Returns `None` if either value is not an object.
+fn changed_fields(
+    json: &str,
+    value: &Value<'_>,
+    default_json: &str,
+    default_value: &Value<'_>,
+    inner_levels: u32,
 ) -> Option<String> {
-    let (Value::Object(object), Value::Object(other)) = (value, other) else { return None };
-    let field = |property: &jsonc_parser::ast::ObjectProp<'_>| {
+    let (Value::Object(object), Value::Object(defaults)) = (value, default_value) else { return None };
+    let mut fields = Vec::new();
+    for property in &object.properties {
         let name = property.name.text(json);
-        let default = other.properties.iter().find(|other| other.name.text(defaults) == name);
-        let text = flat(json, &property.value);
-        if default.is_some_and(|default| flat(defaults, &default.value) == text) {
-            return None;
+        let mut text = flat(json, &property.value);
+        if let Some(default) =
+            defaults.properties.iter().find(|default| default.name.text(default_json) == name)
+        {
+            if flat(default_json, &default.value) == text {
+                continue;
+            }
+            if 0 < inner_levels {
+                let inner =
+                    changed_fields(json, &property.value, default_json, &default.value, inner_levels - 1);
+                text = inner.unwrap_or(text);
+            }
         }
-        let inner = default.filter(|_| outermost);
-        let trimmed = inner
-            .and_then(|default| fields_without((json, &property.value), (defaults, &default.value), false));
-        Some(format!("{name}: {}", trimmed.unwrap_or(text)))
-    };
-    Some(format!("{{{}}}", object.properties.iter().filter_map(field).collect::<Vec<_>>().join(",")))
+        fields.push(format!("{name}: {text}"));
+    }
+    Some(format!("{{{}}}", fields.join(",")))
 }
 
 /// Writes a value that starts at column `column` of a line indented by `indent`, on one line if it fits.
@@ -75,7 +87,7 @@ fn write_expanded(text: &mut String, json: &str, value: &Value<'_>, indent: usiz
                 separate(text, position);
                 let name = property.name.text(json);
                 write!(text, "{name}: ").expect("a string takes all");
-                write_value(text, json, &property.value, inner, inner + name.chars().count() + 2);
+                write_value(text, json, &property.value, inner, inner + name.chars().count() + ": ".len());
             }
             write!(text, "\n{:indent$}}}", "").expect("a string takes all");
         }

@@ -14,23 +14,30 @@ pub fn write<T: Serialize + Debug>(value: &T) -> String {
 
 /// Parses a value from its text, first as the content of a JSON string, and then as JSON.
 pub(crate) fn parse<T: DeserializeOwned>(text: &str) -> Result<T, String> {
-    serde_json::from_value(Value::from(text)).or_else(|as_string| {
-        // Look for unknown fields first, because serde would treat a misspelled optional field as a missing one.
-        let mut unknown = None;
-        let _: Result<T, _> =
-            serde_ignored::deserialize(&mut serde_json::Deserializer::from_str(text), |path| {
-                if let serde_ignored::Path::Map { key, .. } = path {
-                    unknown = Some(format!("unknown field `{key}`"));
-                }
-            });
-        if let Some(message) = unknown {
-            return Err(message);
-        }
-        serde_json::from_str(text).map_err(|as_json| {
-            let message = if as_json.is_data() { as_json } else { as_string }.to_string();
-            message.split(" at line ").next().unwrap_or(&message).to_owned()
-        })
+    let error_as_string = match serde_json::from_value(Value::from(text)) {
+        Ok(value) => return Ok(value),
+        Err(error) => error,
+    };
+    // Look for unknown fields first, because serde would treat a misspelled optional field as a missing one.
+    if let Some(key) = last_unknown_field::<T>(text) {
+        return Err(format!("unknown field `{key}`"));
+    }
+    serde_json::from_str(text).map_err(|error_as_json| {
+        // If the text is not even JSON, it was meant as a string.
+        let error = if error_as_json.is_data() { error_as_json } else { error_as_string };
+        let message = error.to_string();
+        message.split(" at line ").next().unwrap_or(&message).to_owned()
     })
+}
+
+fn last_unknown_field<T: DeserializeOwned>(json: &str) -> Option<String> {
+    let mut unknown = None;
+    let _: Result<T, _> = serde_ignored::deserialize(&mut serde_json::Deserializer::from_str(json), |path| {
+        if let serde_ignored::Path::Map { key, .. } = path {
+            unknown = Some(key);
+        }
+    });
+    unknown
 }
 
 fn text_of(mut value: Value) -> String {
@@ -41,6 +48,7 @@ fn text_of(mut value: Value) -> String {
     }
 }
 
+/// Writes the text as a JSON object if reading that gives the same text back, and otherwise as a string.
 pub(super) fn serialize<S: Serializer>(text: &str, serializer: S) -> Result<S::Ok, S::Error> {
     match serde_json::from_str::<Value>(text) {
         Ok(value) if text.starts_with("{\"") && text_of(value.clone()) == text => value.serialize(serializer),

@@ -4,24 +4,23 @@ use crate::base::text::nearest_name::nearest;
 
 /// The first `limit` characters of `text`, with control characters escaped.
 pub fn shown(text: &str, limit: usize) -> String {
-    let mut words: String = text.chars().take(limit).flat_map(escaped).collect();
+    let mut words = String::new();
+    for character in text.chars().take(limit) {
+        match character {
+            '"' | '\'' | '\\' => words.push(character),
+            _ => words.extend(character.escape_debug()),
+        }
+    }
     if text.chars().nth(limit).is_some() {
         words.push_str("...");
     }
     words
 }
 
-fn escaped(character: char) -> impl Iterator<Item = char> {
-    let plain = matches!(character, '"' | '\'' | '\\');
-    plain
-        .then_some(character)
-        .into_iter()
-        .chain((!plain).then(|| character.escape_debug()).into_iter().flatten())
-}
-
 /// `text` between backticks, shortened and escaped.
 pub fn quoted(text: &str) -> String {
-    format!("`{}`", shown(text, 60))
+    const QUOTED_LENGTH_MAX: usize = 60;
+    format!("`{}`", shown(text, QUOTED_LENGTH_MAX))
 }
 
 /// Lists names as "`a`, `b` or `c`".

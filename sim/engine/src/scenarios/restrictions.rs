@@ -1,6 +1,6 @@
 //! Finds the parts of a scenario that a system does not support, and removes them.
 
-use super::model::{Action, Distribution, Fault, ReadModeName, Rule, Scenario, Verdict};
+use super::model::{Action, Distribution, Fault, Operations, ReadModeName, Rule, Scenario, Verdict};
 use super::scalar::Ppm;
 use crate::base::declarations::capabilities::Feature;
 use crate::base::declarations::declaration::Declaration;
@@ -40,18 +40,24 @@ impl Declaration {
 /// Removes the parts of a scenario that a system does not support, and returns them.
 pub fn remove_unsupported(scenario: &mut Scenario, system: &Declaration) -> Vec<Unsupported> {
     let mut remover = Remover { system, removed: Vec::new() };
-    if !system.design.upgrades && !mem::take(&mut scenario.old_nodes).is_empty() {
+    if !system.design.upgrades && !scenario.old_nodes.is_empty() {
+        scenario.old_nodes.clear();
         remover.removed.push(Unsupported { path: "old_nodes".into(), needs: Need::OldVersion });
     }
     for (key, is_set) in
         [("read_back", &mut scenario.read_back), ("last_updates", &mut scenario.last_updates)]
     {
-        if system.server.is_none() && is_set.take() == Some(true) {
+        if system.server.is_some() {
+            continue;
+        }
+        let was_enabled = is_set.take() == Some(true);
+        if was_enabled {
             let needs = Need::Other(format!("`{key}`, which is only for servers"));
             remover.removed.push(Unsupported { path: key.into(), needs });
         }
     }
-    if system.workloads().is_empty() && !mem::take(&mut scenario.operations).is_default() {
+    if system.workloads().is_empty() && !scenario.operations.is_default() {
+        scenario.operations = Operations::default();
         let needs = Need::Other("`operations`, which is only for servers with `workloads`".into());
         remover.removed.push(Unsupported { path: "operations".into(), needs });
     }
@@ -59,7 +65,8 @@ pub fn remove_unsupported(scenario: &mut Scenario, system: &Declaration) -> Vec<
         let is_declared = system.workloads().iter().any(|workload| workload.kind == *kind);
         (!is_declared).then(|| Need::Other(format!("the workload `{}`", kind.name())))
     });
-    if system.server.is_none() && scenario.shared_start.take().is_some() {
+    if system.server.is_none() && scenario.shared_start.is_some() {
+        scenario.shared_start = None;
         let needs = Need::Other("`shared_start`, which is only for servers".into());
         remover.removed.push(Unsupported { path: "shared_start".into(), needs });
     }
@@ -101,6 +108,7 @@ pub fn restrict(scenario: &mut Scenario, system: &Declaration) {
     remove_unsupported(scenario, system);
     scenario.disk.files &= system.capabilities.has(Feature::Files) || system.server.is_some();
     let has_leases = system.capabilities.has(Feature::Leases);
+    // Without leases, lease reads become ordinary reads at the leader, here and in the timeline.
     if !has_leases
         && let Some(workload) = &mut scenario.workload
         && let Some(weight) = workload.reads.remove(&ReadModeName::Lease)
@@ -127,6 +135,8 @@ fn remove_tail(latency: &mut Distribution) {
     }
 }
 
+// Each `…_needs` function returns what the system lacks for a part of a scenario, or `None` if it supports that part.
+
 fn fault_needs(system: &Declaration, kind: FaultKind) -> Option<Need> {
     (!system.supports(kind)).then_some(Need::Fault(kind))
 }
@@ -135,10 +145,16 @@ fn action_needs(system: &Declaration, action: &Action) -> Option<Need> {
     let facts = action.facts();
     let missing_fault =
         facts.kind.into_iter().chain(facts.needed_fault).find_map(|kind| fault_needs(system, kind));
-    let unmet = facts.requirement.filter(|requirement| !(requirement.is_met)(system));
-    missing_fault
-        .or_else(|| Some(Need::Other(unmet?.what.into())))
-        .or_else(|| kind_needs(system, action.messages()?.kind?))
+    if missing_fault.is_some() {
+        return missing_fault;
+    }
+    if let Some(requirement) = facts.requirement
+        && !(requirement.is_met)(system)
+    {
+        return Some(Need::Other(requirement.what.into()));
+    }
+    let message_kind = action.messages()?.kind?;
+    kind_needs(system, message_kind)
 }
 
 fn kind_needs(system: &Declaration, kind: MessageKind) -> Option<Need> {
@@ -152,29 +168,35 @@ fn kind_needs(system: &Declaration, kind: MessageKind) -> Option<Need> {
 
 fn nemesis_needs(system: &Declaration, fault: Fault) -> Option<Need> {
     let kinds = fault.properties().counted_as;
+    if let Some(need) = kinds.iter().find_map(|kind| fault_needs(system, *kind)) {
+        return Some(need);
+    }
     // A nemesis that changes the membership reads the current members from Raft state, which a server doesn't expose.
-    let needs_raft_state = system.server.is_some() && kinds.contains(&FaultKind::ChangeMembership);
-    let needs = kinds.iter().find_map(|kind| fault_needs(system, *kind));
-    needs.or_else(|| {
-        needs_raft_state
-            .then(|| Need::Other("membership changes by a nemesis, only ones in the timeline".into()))
-    })
+    if system.server.is_some() && kinds.contains(&FaultKind::ChangeMembership) {
+        return Some(Need::Other("membership changes by a nemesis, only ones in the timeline".into()));
+    }
+    None
 }
 
 fn rule_needs(system: &Declaration, rule: &Rule) -> Option<Need> {
     if let Some(need) = rule.kind.and_then(|kind| kind_needs(system, kind)) {
         return Some(need);
     }
-    let holds_links = matches!(rule, Rule { kind: None, term: None, with_entries: None, nth: None, .. });
-    fault_needs(system, FaultKind::Rule).or_else(|| match rule.verdict {
-        Verdict::Delay(_) if holds_links => None,
+    let matches_whole_links =
+        matches!(rule, Rule { kind: None, term: None, with_entries: None, nth: None, .. });
+    if let Some(need) = fault_needs(system, FaultKind::Rule) {
+        return Some(need);
+    }
+    match rule.verdict {
+        // Delaying all the messages of a link keeps them in order.
+        Verdict::Delay(_) if matches_whole_links => None,
         Verdict::Delay(_) | Verdict::Duplicate(_) if system.capabilities.assumes_ordered_links => {
             Some(Need::Other("messages that overtake each other".into()))
         }
         Verdict::Duplicate(_) => fault_needs(system, FaultKind::Duplicate),
         Verdict::Drop => fault_needs(system, FaultKind::Drop),
         Verdict::Delay(_) | Verdict::Deliver => None,
-    })
+    }
 }
 
 /// Resets the unsupported settings of a scenario, and records each one that was in use.
@@ -186,7 +208,11 @@ struct Remover<'a> {
 impl Remover<'_> {
     /// Resets a setting to its default if the system lacks the feature that it needs.
     fn feature<T: Default + PartialEq>(&mut self, path: &str, value: &mut T, feature: Feature) {
-        if !self.system.capabilities.has(feature) && mem::take(value) != T::default() {
+        if self.system.capabilities.has(feature) {
+            return;
+        }
+        let previous = mem::take(value);
+        if previous != T::default() {
             self.removed.push(Unsupported {
                 path: path.into(),
                 needs: Need::Other(format!("`Feature::{feature:?}`")),
@@ -196,9 +222,9 @@ impl Remover<'_> {
 
     /// Sets a setting to `off` if the system doesn't support the fault that it causes.
     fn fault<T: Copy + PartialEq>(&mut self, path: &str, value: &mut T, off: T, kind: FaultKind) {
-        if let Some(needs) = fault_needs(self.system, kind)
-            && mem::replace(value, off) != off
-        {
+        let Some(needs) = fault_needs(self.system, kind) else { return };
+        if *value != off {
+            *value = off;
             self.removed.push(Unsupported { path: path.into(), needs });
         }
     }

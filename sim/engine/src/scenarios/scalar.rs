@@ -106,13 +106,14 @@ impl std::str::FromStr for Span {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let duration = parse_duration(text).ok_or_else(|| {
-        if is_too_precise(text) {
-        "it has too much precision: round it to a whole number of nanoseconds, or use a smaller unit"
-        } else {
-        "write a duration as a number and a unit, such as \"150ms\" or \"2.5s\" (ns, us, ms, s, min, h)"
-        }
-        })?;
+        let Some(duration) = parse_duration(text) else {
+            let advice = if is_too_precise(text) {
+                "it has too much precision: round it to a whole number of nanoseconds, or use a smaller unit"
+            } else {
+                "write a duration as a number and a unit, such as \"150ms\" or \"2.5s\" (ns, us, ms, s, min, h)"
+            };
+            return Err(advice.into());
+        };
         let nanoseconds = u64::try_from(duration.as_nanos());
         nanoseconds.map(Span).map_err(|_| "a duration can be at most about 584 years".into())
     }

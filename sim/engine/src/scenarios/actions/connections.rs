@@ -8,14 +8,14 @@ use crate::base::fault::FaultKind;
 
 pub(super) const RESET_CONNECTIONS: Description = describe! {
     ResetConnections(node),
-    facts: Facts::fault(FaultKind::ResetConnections).unless("the node had no connection"),
+    facts: Facts::fault(FaultKind::ResetConnections).why_no_change("the node had no connection"),
     fields: ["" => Field::Node(node)],
     text: format!("connections of {} reset", name(node)),
 };
 
 pub(super) const RESET_CONNECTION: Description = describe! {
     ResetConnection { node, peers, nth },
-    facts: Facts::fault(FaultKind::ResetConnection).unless("the node had no connection with these peers"),
+    facts: Facts::fault(FaultKind::ResetConnection).why_no_change("the node had no connection with these peers"),
     fields: ["node" => Field::Node(node), "nth" => nth.map(Field::Nth), "peers" => Field::Nodes(peers)],
     text: format!("one connection of {} reset", name(node)),
 };

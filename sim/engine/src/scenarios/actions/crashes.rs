@@ -10,7 +10,7 @@ use crate::scenarios::scalar::Target;
 
 pub(super) const CRASH: Description = describe! {
     Crash(nodes),
-    facts: Facts::fault(FaultKind::Crash).ending_process().lasting(OngoingFault::Down(nodes)).unless(WAS_DOWN),
+    facts: Facts::fault(FaultKind::Crash).ending_process().lasting(OngoingFault::Down(nodes)).why_no_change(WAS_DOWN),
     fields: ["" => Field::Nodes(nodes)],
 };
 
@@ -23,7 +23,7 @@ pub(super) const CRASH_MID_STEP: Description = describe! {
 
 pub(super) const KILL: Description = describe! {
     Kill(nodes),
-    facts: Facts::fault(FaultKind::Kill).ending_process().lasting(OngoingFault::Down(nodes)).unless(WAS_DOWN),
+    facts: Facts::fault(FaultKind::Kill).ending_process().lasting(OngoingFault::Down(nodes)).why_no_change(WAS_DOWN),
     fields: ["" => Field::Nodes(nodes)],
     text: format!("kill -9 {}", names(nodes)),
 };
@@ -39,7 +39,7 @@ pub(super) const RESTART: Description = describe! {
     Restart(nodes),
     facts: Facts::repair(OngoingFault::Down(nodes))
         .counted_as(FaultKind::Restart)
-        .unless("the node was running, or was shut down permanently; `crash` stops a node"),
+        .why_no_change("the node was running, or was shut down permanently; `crash` stops a node"),
     fields: ["" => Field::Nodes(nodes)],
 };
 

@@ -33,13 +33,13 @@ pub(super) const FILL_DISK: Description = describe! {
         .ending_process()
         .lasting(OngoingFault::FullDisk(*node))
         .needing_files()
-        .unless("the disk was already full"),
+        .why_no_change("the disk was already full"),
     fields: ["" => Field::Node(node)],
 };
 
 pub(super) const FREE_DISK: Description = describe! {
     FreeDisk(node),
-    facts: Facts::repair(OngoingFault::FullDisk(*node)).needing_files().unless("the disk was not full"),
+    facts: Facts::repair(OngoingFault::FullDisk(*node)).needing_files().why_no_change("the disk was not full"),
     fields: ["" => Field::Node(node)],
 };
 
@@ -53,7 +53,7 @@ pub(super) const WIPE: Description = describe! {
     Wipe(node),
     facts: Facts::fault(FaultKind::Wipe)
         .ending_process()
-        .unless("the node was shut down, or the cluster could not spare it for a replacement"),
+        .why_no_change("the node was shut down, or the cluster could not spare it for a replacement"),
     fields: ["" => Field::Node(node)],
 };
 
@@ -67,6 +67,6 @@ pub(super) const RESTORE_BACKUP: Description = describe! {
     RestoreBackup(node),
     facts: Facts::fault(FaultKind::RestoreBackup)
         .ending_process()
-        .unless("the node had no backup; `back_up` makes one"),
+        .why_no_change("the node had no backup; `back_up` makes one"),
     fields: ["" => Field::Node(node)],
 };

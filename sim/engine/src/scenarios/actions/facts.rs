@@ -149,7 +149,7 @@ impl<'a> ActionFacts<'a> {
     }
 
     /// Sets the reason to show when the action had no effect.
-    pub(super) const fn unless(self, why_no_change: &'static str) -> Self {
+    pub(super) const fn why_no_change(self, why_no_change: &'static str) -> Self {
         Self { why_no_change, ..self }
     }
 }

@@ -53,7 +53,7 @@ pub(super) const HEAL: Description = describe! {
     Heal {},
     facts: Facts::repair(OngoingFault::Cut)
         .counted_as(FaultKind::Heal)
-        .unless("no link was cut; `restart`, `resume`, `unclog` and `release` end other faults"),
+        .why_no_change("no link was cut; `restart`, `resume`, `unclog` and `release` end other faults"),
     fields: [],
 };
 
@@ -61,13 +61,13 @@ pub(super) const CLOG: Description = describe! {
     Clog(node),
     facts: Facts::fault(FaultKind::Clog)
         .lasting(OngoingFault::Clogged)
-        .unless("its messages were already held back"),
+        .why_no_change("its messages were already held back"),
     fields: ["" => Field::Node(node)],
 };
 
 pub(super) const UNCLOG: Description = describe! {
     Unclog {},
-    facts: Facts::repair(OngoingFault::Clogged).unless("no node was clogged"),
+    facts: Facts::repair(OngoingFault::Clogged).why_no_change("no node was clogged"),
     fields: [],
 };
 
@@ -81,8 +81,9 @@ impl Action {
     }
 }
 
+/// The facts of a fault that cuts links until `heal`.
 const fn cut(kind: FaultKind) -> Facts<'static> {
-    Facts::fault(kind).lasting(OngoingFault::Cut).unless("these links were already cut")
+    Facts::fault(kind).lasting(OngoingFault::Cut).why_no_change("these links were already cut")
 }
 
 fn link_to_itself(from: &[Target], to: &[Target]) -> Option<Mistake> {

@@ -27,7 +27,7 @@ pub(super) const TEST: Description = describe! {
 pub(super) const WAIT_UNTIL: Description = describe! {
     WaitUntil(wait),
     facts: {
-        let facts = Facts::of(Purpose::Wait).unless("no node was in this situation before `within` ran out");
+        let facts = Facts::of(Purpose::Wait).why_no_change("no node was in this situation before `within` ran out");
         if wait.situation.needs_server() {
             facts.needing("this situation, which is only for servers", |system| system.server.is_some())
         } else {

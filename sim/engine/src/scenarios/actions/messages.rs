@@ -61,8 +61,10 @@ impl Messages {
     #[must_use]
     pub fn kind(self, name: &str) -> Self {
         let text: StrDeserializer<'_, Error> = name.into_deserializer();
-        let own = |_| MessageKind::Other(MessageName::from(name.to_owned()));
-        Self { kind: Some(MessageKind::deserialize(text).unwrap_or_else(own)), ..self }
+        // A name that Raft doesn't have stands for one of the system's own messages.
+        let kind = MessageKind::deserialize(text)
+            .unwrap_or_else(|_| MessageKind::Other(MessageName::from(name.to_owned())));
+        Self { kind: Some(kind), ..self }
     }
 
     /// Selects only messages from this term.
@@ -106,8 +108,9 @@ impl Messages {
 
     /// Whether it matches every message that `other` matches.
     pub(crate) fn covers(&self, other: &Self) -> bool {
+        // An empty list stands for all nodes.
         let includes = |own: &[Target], others: &[Target]| {
-            own.is_empty() || !others.is_empty() && others.iter().all(|node| own.contains(node))
+            own.is_empty() || (!others.is_empty() && others.iter().all(|node| own.contains(node)))
         };
         includes(&self.from, &other.from)
             && includes(&self.to, &other.to)

@@ -16,7 +16,8 @@ pub(super) fn names(targets: &[Target]) -> String {
 }
 
 pub(super) fn percent(share: Ppm) -> String {
-    let exact = format!("{}.{:04}", share.get() / 10_000, share.get() % 10_000);
+    const PPM_PER_PERCENT: u32 = 10_000;
+    let exact = format!("{}.{:04}", share.get() / PPM_PER_PERCENT, share.get() % PPM_PER_PERCENT);
     format!("{} %", exact.trim_end_matches('0').trim_end_matches('.'))
 }
 

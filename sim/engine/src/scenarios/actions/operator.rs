@@ -8,7 +8,7 @@ use crate::base::fault::FaultKind;
 
 pub(super) const CAMPAIGN: Description = describe! {
     Campaign(node),
-    facts: Facts::request(FaultKind::Campaign).unless(WAS_DOWN),
+    facts: Facts::request(FaultKind::Campaign).why_no_change(WAS_DOWN),
     fields: ["" => Field::Node(node)],
 };
 
@@ -17,7 +17,7 @@ pub(super) const CHANGE_MEMBERSHIP: Description = describe! {
     facts: {
         let change = Facts::request(FaultKind::ChangeMembership)
             .lasting(OngoingFault::Permanent)
-            .unless("the node was down, or had nothing to change");
+            .why_no_change("the node was down, or had nothing to change");
         if learn.is_empty() && node.is_none() {
             change
         } else {
@@ -38,26 +38,26 @@ pub(super) const CHANGE_MEMBERSHIP: Description = describe! {
 
 pub(super) const TRANSFER_LEADERSHIP: Description = describe! {
     TransferLeadership(node),
-    facts: Facts::request(FaultKind::TransferLeadership).unless(NO_LEADER),
+    facts: Facts::request(FaultKind::TransferLeadership).why_no_change(NO_LEADER),
     fields: ["" => Field::FirstNode(node)],
     text: format!("operator: transfer leadership to {}", name(node)),
 };
 
 pub(super) const STEP_DOWN: Description = describe! {
     StepDown {},
-    facts: Facts::request(FaultKind::StepDown).unless(NO_LEADER),
+    facts: Facts::request(FaultKind::StepDown).why_no_change(NO_LEADER),
     fields: [],
 };
 
 pub(super) const TAKE_SNAPSHOT: Description = describe! {
     TakeSnapshot(node),
-    facts: Facts::request(FaultKind::TakeSnapshot).unless(WAS_DOWN),
+    facts: Facts::request(FaultKind::TakeSnapshot).why_no_change(WAS_DOWN),
     fields: ["" => Field::Node(node)],
 };
 
 pub(super) const OPERATE: Description = describe! {
     Operate { command, node },
-    facts: Facts::request(FaultKind::Operate).unless(WAS_DOWN),
+    facts: Facts::request(FaultKind::Operate).why_no_change(WAS_DOWN),
     fields: ["command" => Field::OperatorCommand(command), "node" => Field::Node(node)],
     text: format!("operator: {command} at {}", name(node)),
 };

@@ -19,7 +19,7 @@ pub(super) const HOLD: Description = describe! {
 
 pub(super) const RELEASE: Description = describe! {
     Release(messages),
-    facts: not_for_servers(Facts::repair(OngoingFault::HeldMessages).unless("no `hold` was in force")),
+    facts: not_for_servers(Facts::repair(OngoingFault::HeldMessages).why_no_change("no `hold` was in force")),
     fields: ["" => Field::Messages(messages)],
     text: format!("release {messages}"),
     mistakes: single_message(messages),
@@ -27,21 +27,21 @@ pub(super) const RELEASE: Description = describe! {
 
 pub(super) const DELIVER: Description = describe! {
     Deliver(messages),
-    facts: not_for_servers(Facts::of(Purpose::Fault).unless(NO_SUCH_MESSAGE)),
+    facts: not_for_servers(Facts::of(Purpose::Fault).why_no_change(NO_SUCH_MESSAGE)),
     fields: ["" => Field::Messages(messages)],
     text: format!("deliver {messages}"),
 };
 
 pub(super) const DELIVER_COPY: Description = describe! {
     DeliverCopy(messages),
-    facts: not_for_servers(Facts::fault(FaultKind::Duplicate).unless(NO_SUCH_MESSAGE)),
+    facts: not_for_servers(Facts::fault(FaultKind::Duplicate).why_no_change(NO_SUCH_MESSAGE)),
     fields: ["" => Field::Messages(messages)],
     text: format!("deliver a copy of {messages}"),
 };
 
 pub(super) const DROP: Description = describe! {
     Drop(messages),
-    facts: not_for_servers(Facts::fault(FaultKind::Drop).unless(NO_SUCH_MESSAGE)),
+    facts: not_for_servers(Facts::fault(FaultKind::Drop).why_no_change(NO_SUCH_MESSAGE)),
     fields: ["" => Field::Messages(messages)],
     text: format!("drop {messages}"),
 };
@@ -55,20 +55,22 @@ pub(super) const HOLD_SYNCS: Description = describe! {
 
 pub(super) const RELEASE_SYNCS: Description = describe! {
     ReleaseSyncs(node),
-    facts: not_for_servers(Facts::repair(OngoingFault::HeldSyncs(*node)).unless("its syncs were not held")),
+    facts: not_for_servers(Facts::repair(OngoingFault::HeldSyncs(*node)).why_no_change("its syncs were not held")),
     fields: ["" => Field::Node(node)],
     text: format!("release the syncs of {}", name(node)),
 };
 
 pub(super) const FINISH_SYNC: Description = describe! {
     FinishSync(node),
-    facts: not_for_servers(Facts::of(Purpose::Repair).unless("the node was paused, or had no sync in progress")),
+    facts: not_for_servers(Facts::of(Purpose::Repair))
+        .why_no_change("the node was paused, or had no sync in progress"),
     fields: ["" => Field::Node(node)],
 };
 
 pub(super) const FIRE_TIMER: Description = describe! {
     FireTimer(node),
-    facts: not_for_servers(Facts::fault(FaultKind::ClockJump).unless("the node was down, paused or busy, or had no timer")),
+    facts: not_for_servers(Facts::fault(FaultKind::ClockJump))
+        .why_no_change("the node was down, paused or busy, or had no timer"),
     fields: ["" => Field::Node(node)],
 };
 

@@ -14,10 +14,14 @@ impl Action {
         let mut action = self.clone();
         let mut has_targets = true;
         let mut single_target = None;
+        let mut max_actions = usize::MAX;
         for (_, field) in action.fields() {
             match field {
-                Field::Node(node) => single_target = Some((*node, usize::MAX)),
-                Field::FirstNode(node) => single_target = Some((*node, 1)),
+                Field::Node(node) => single_target = Some(*node),
+                Field::FirstNode(node) => {
+                    single_target = Some(*node);
+                    max_actions = 1;
+                }
                 Field::PreferredNode(node) => *node = node.and_then(|node| resolve(node).first().copied()),
                 other => has_targets &= resolve_lists(other, resolve),
             }
@@ -25,7 +29,7 @@ impl Action {
         if !has_targets {
             return Vec::new();
         }
-        let Some((target, max_actions)) = single_target else { return vec![action] };
+        let Some(target) = single_target else { return vec![action] };
         resolve(target)
             .into_iter()
             .take(max_actions)

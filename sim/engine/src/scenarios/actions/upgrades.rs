@@ -24,5 +24,5 @@ const fn change_of_version(kind: FaultKind) -> Facts<'static> {
     Facts::fault(kind)
         .ending_process()
         .lasting(OngoingFault::Permanent)
-        .unless("the node was shut down permanently")
+        .why_no_change("the node was shut down permanently")
 }

@@ -44,6 +44,7 @@ impl Scenario {
                 }
                 continue;
             };
+            // The wait postpones the later events and expectations. One that never ended counts with its full limit.
             let end = ended.next();
             let length = end.map_or(wait.within, |end| end.length);
             let check_times = resolved.expect.iter_mut().filter_map(|expectation| expectation.at.as_mut());
@@ -68,7 +69,11 @@ pub(crate) struct NodeNames(Vec<(Target, NodeId)>);
 
 impl NodeNames {
     pub(crate) fn note(&mut self, wait: &Wait, chosen: Option<NodeId>) {
-        self.0.extend(wait.named().zip(chosen));
+        if let Some(name) = wait.named()
+            && let Some(node) = chosen
+        {
+            self.0.push((name, node));
+        }
     }
 
     /// Replaces a name with its node, and leaves other targets alone. Returns `None` for a name without a node.

@@ -61,6 +61,7 @@ impl FaultPointRule {
     /// `None`. The result doesn't depend on the other points.
     pub fn random(name: &str, seed: u64) -> Option<FaultPointRule> {
         let choice = xxh3_64_with_seed(name.as_bytes(), seed) % (2 * RANDOM_PROBABILITIES.len() as u64);
+        // The upper half of the choices lies beyond the list.
         let ppm = RANDOM_PROBABILITIES.get(choice as usize)?;
         Some(Self { probability: Some(Ppm::new(*ppm)), ..Self::named(name) })
     }

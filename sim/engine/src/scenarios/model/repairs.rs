@@ -19,14 +19,18 @@ impl Action {
 
     /// The lasting change that the action begins in a run of `scenario`, if any.
     pub fn begins(&self, scenario: &Scenario) -> Option<OngoingFault<'_>> {
-        self.facts().begins.filter(|_| !self.is_repair(scenario))
+        let change = self.facts().begins?;
+        if self.is_repair(scenario) { None } else { Some(change) }
     }
 }
 
 impl OngoingFault<'_> {
     /// Whether `action` may end this change in a run of `scenario`.
     pub fn is_ended_by(self, action: &Action, scenario: &Scenario) -> bool {
-        let Some(ended) = action.facts().ends.filter(|_| action.is_repair(scenario)) else { return false };
+        let Some(ended) = action.facts().ends else { return false };
+        if !action.is_repair(scenario) {
+            return false;
+        }
         // A role may stand for any node.
         let may_be_same =
             |one: &Target, other: &Target| one == other || !(one.is_fixed() && other.is_fixed());

@@ -49,9 +49,11 @@ impl Scenario {
 
     /// The longest election timeout, as the slowest clock measures it.
     fn slowest_election_timeout(&self) -> Span {
-        const EXACT: u64 = Ppm::ONE.get() as u64;
-        let drift = self.clocks.iter().map(|clock| clock.drift_ppm).fold(0, i64::min);
-        self.cluster.election_timeout_max.scaled(Span(EXACT.saturating_add_signed(drift).max(1)), Span(EXACT))
+        const EXACT_RATE_PPM: u64 = Ppm::ONE.get() as u64;
+        let slowest_drift = self.clocks.iter().map(|clock| clock.drift_ppm).fold(0, i64::min);
+        let slowest_rate_ppm = EXACT_RATE_PPM.saturating_add_signed(slowest_drift).max(1);
+        // `scaled` uses only the ratio of its arguments, so the rates can stand in for spans.
+        self.cluster.election_timeout_max.scaled(Span(slowest_rate_ppm), Span(EXACT_RATE_PPM))
     }
 
     /// The longest time that a single message or sync may take after the faults have ended. A message that a fault has delayed
@@ -64,7 +66,7 @@ impl Scenario {
         let rule_delays = self.rules.iter().filter_map(|rule| {
             let Verdict::Delay(delay) = rule.verdict else { return None };
             let last_arrival = rule.before.unwrap_or(self.duration).min(self.duration) + delay;
-            Some(Span(last_arrival.0.saturating_sub(self.duration.0)))
+            Some(last_arrival - self.duration)
         });
         let drawn = self.latencies().chain(self.syncs()).chain(action_latencies).map(Distribution::maximum);
         drawn.chain(rule_delays).max().unwrap_or_default()

@@ -84,7 +84,9 @@ impl<A: Application, F: FromInjected> RaftReplica<A, F> {
     /// Does the work that a step has begun. The world decides when it counts as finished.
     #[cold]
     fn do_background_work(&mut self, effects: &mut Effects<Self>) {
-        for mut finished in self.effects.background_work.drain(..).filter_map(|work| work.run(|| true)) {
+        for work in self.effects.background_work.drain(..) {
+            let always_continue = || true;
+            let Some(mut finished) = work.run(always_continue) else { continue };
             self.work_count += 1;
             let id = self.work_count;
             let bytes = finished.bytes();
@@ -164,6 +166,7 @@ impl<A: Application, F: FromInjected> Replica for RaftReplica<A, F> {
     }
 
     fn step(&mut self, now: Instant, input: InputOf<Self>, effects: &mut Effects<Self>) {
+        // The two kinds of input differ only in how they name finished work.
         let input = match input {
             Input::Timeout => Input::Timeout,
             Input::Message(mut message) => {
@@ -191,7 +194,8 @@ impl<A: Application, F: FromInjected> Replica for RaftReplica<A, F> {
         }
         move_all(&mut out.writes, &mut effects.writes, |write| (write.seq, write.record));
         out.sends.retain_mut(|send| {
-            chunk_of(&mut send.message).is_none() || !effects.fault_point(CHUNK_IS_UNREADABLE)
+            let is_lost = chunk_of(&mut send.message).is_some() && effects.fault_point(CHUNK_IS_UNREADABLE);
+            !is_lost
         });
         move_all(&mut out.sends, &mut effects.sends, |send| (send.after, send.message.to, send.message));
         move_all(&mut out.replies, &mut effects.replies, |reply| (reply.token, reply.result));
@@ -259,54 +263,61 @@ impl<A: Application, F: FromInjected> Replica for RaftReplica<A, F> {
     }
 
     fn describe_message(from: NodeId, to: NodeId, message: &Message) -> MessageFacts {
-        let facts = |kind, promise, about, entries, granted| MessageFacts {
+        let plain = |kind| MessageFacts {
             from,
             to,
             term: message.term,
             kind,
-            promise,
-            about,
-            entries,
-            granted,
+            promise: Promise::Nothing,
+            about: EntryId::ZERO,
+            entries: 0,
+            granted: false,
         };
-        let nothing = Promise::Nothing;
         match &message.body {
-            Body::PreVote { last } => facts(MessageKind::PreVote, nothing, *last, 0, false),
+            Body::PreVote { last } => MessageFacts { about: *last, ..plain(MessageKind::PreVote) },
             Body::PreVoteReply { granted } => {
-                facts(MessageKind::PreVoteReply, nothing, EntryId::ZERO, 0, *granted)
+                MessageFacts { granted: *granted, ..plain(MessageKind::PreVoteReply) }
             }
             Body::RequestVote { last, .. } => {
-                facts(MessageKind::RequestVote, Promise::Campaign { last: *last }, *last, 0, false)
+                let promise = Promise::Campaign { last: *last };
+                MessageFacts { promise, about: *last, ..plain(MessageKind::RequestVote) }
             }
             Body::VoteReply { granted } => {
-                let promise = if *granted { Promise::Vote } else { nothing };
-                facts(MessageKind::VoteReply, promise, EntryId::ZERO, 0, *granted)
+                let promise = if *granted { Promise::Vote } else { Promise::Nothing };
+                MessageFacts { promise, granted: *granted, ..plain(MessageKind::VoteReply) }
             }
             Body::AppendEntries { prev, entries, .. } => {
-                let count = u32::try_from(entries.len()).unwrap_or(u32::MAX);
-                facts(MessageKind::AppendEntries, Promise::Lead, *prev, count, false)
+                let entries = u32::try_from(entries.len()).unwrap_or(u32::MAX);
+                MessageFacts {
+                    promise: Promise::Lead,
+                    about: *prev,
+                    entries,
+                    ..plain(MessageKind::AppendEntries)
+                }
             }
             Body::AppendReply { outcome: AppendOutcome::Accepted { matched }, .. } => {
                 let about = EntryId { index: *matched, ..EntryId::ZERO };
-                facts(MessageKind::AppendReply, Promise::Acknowledge { matched: *matched }, about, 0, true)
+                let promise = Promise::Acknowledge { matched: *matched };
+                MessageFacts { promise, about, granted: true, ..plain(MessageKind::AppendReply) }
             }
             Body::AppendReply { outcome: AppendOutcome::Rejected { hint, .. }, .. } => {
-                facts(MessageKind::AppendReply, nothing, *hint, 0, false)
+                MessageFacts { about: *hint, ..plain(MessageKind::AppendReply) }
             }
             Body::InstallSnapshot(chunk) => {
-                facts(MessageKind::InstallSnapshot, Promise::Lead, chunk.snapshot.last, 0, false)
+                let about = chunk.snapshot.last;
+                MessageFacts { promise: Promise::Lead, about, ..plain(MessageKind::InstallSnapshot) }
             }
             Body::SnapshotReply { snapshot, .. } => {
-                facts(MessageKind::SnapshotReply, nothing, snapshot.last, 0, true)
+                MessageFacts { about: snapshot.last, granted: true, ..plain(MessageKind::SnapshotReply) }
             }
-            Body::TimeoutNow => facts(MessageKind::TimeoutNow, Promise::Lead, EntryId::ZERO, 0, false),
-            Body::ReadIndex { .. } => facts(MessageKind::ReadIndex, nothing, EntryId::ZERO, 0, false),
+            Body::TimeoutNow => MessageFacts { promise: Promise::Lead, ..plain(MessageKind::TimeoutNow) },
+            Body::ReadIndex { .. } => plain(MessageKind::ReadIndex),
             Body::ReadIndexReply { index, .. } => {
                 let about = EntryId { index: *index, ..EntryId::ZERO };
-                facts(MessageKind::ReadIndexReply, nothing, about, 0, true)
+                MessageFacts { about, granted: true, ..plain(MessageKind::ReadIndexReply) }
             }
-            Body::Stale => facts(MessageKind::Stale, nothing, EntryId::ZERO, 0, false),
-            Body::Blank { .. } => facts(MessageKind::Blank, nothing, EntryId::ZERO, 0, false),
+            Body::Stale => plain(MessageKind::Stale),
+            Body::Blank { .. } => plain(MessageKind::Blank),
         }
     }
 
