@@ -49,7 +49,9 @@ impl EventLoop {
     /// Creates a seeded runtime. The error says what can't be simulated.
     pub(crate) fn new(kernel: SharedKernel, seed: u64, now: Duration) -> Result<Self, String> {
         environment::prepare()?;
-        environment::abandoned().map_or(Ok(()), Err)?;
+        if let Some(reason) = environment::abandoned() {
+            return Err(reason);
+        }
         let progress = Rc::new(Progress::default());
         let environment =
             Environment::new(seed, Parts { progress: Rc::clone(&progress), kernel: kernel.clone() });
@@ -78,9 +80,11 @@ impl EventLoop {
             }
             self.progress.sleep.take().map_or(Poll::Pending, Poll::Ready)
         });
-        let sleep = self.in_host(|| self.runtime().block_on(until_idle))??;
+        let next_timer = self.in_host(|| self.runtime().block_on(until_idle))?;
+        let time_to_next_timer = next_timer?;
+        // tokio counts that time from its last whole tick.
         let last_tick = self.start + Duration::from_millis((now - self.start).as_millis() as u64);
-        Some(last_tick + sleep)
+        Some(last_tick + time_to_next_timer)
     }
 
     /// Calls host code between steps. Returns `None` if that code didn't finish, and the run must end without a verdict.
@@ -105,6 +109,7 @@ impl EventLoop {
         self.runtime.as_ref().expect("it is not being dropped")
     }
 
+    /// Calls `work` with the host's kernel and environment. Returns `None` if it didn't finish, through no fault of the server.
     fn in_host<T>(&self, work: impl FnOnce() -> T) -> Option<T> {
         match catch_unwind(AssertUnwindSafe(|| self.kernel.enter(|| self.environment.run(work)))) {
             Ok(result) => result,
@@ -130,9 +135,12 @@ impl Machine for Parts {
     /// Replaces `epoll_wait`. Waking tasks here makes sockets ready at the same moment as due timers, as on Linux.
     fn sleep(&self, length: Option<Duration>) {
         let Progress { rounds, sleep, waker } = &*self.progress;
-        let is_idle = !self.kernel.wake_tasks() && length != Some(Duration::ZERO);
+        let has_woken_tasks = self.kernel.wake_tasks();
+        // tokio asks for a sleep of zero if it still has work.
+        let is_idle = !has_woken_tasks && length != Some(Duration::ZERO);
         rounds.set(rounds.get() + 1);
         if is_idle || ROUNDS_MAX <= rounds.get() {
+            // End the step.
             sleep.set(Some(if is_idle { length } else { Some(TICK) }));
             waker.borrow().iter().for_each(Waker::wake_by_ref);
         }

@@ -40,6 +40,8 @@ const POLLS_PER_SECOND: u64 = 1_000_000;
 /// refused.
 const POLLS_AFTER_REFUSAL: u64 = 100_000;
 
+const SPLITMIX_INCREMENT: u64 = 0x9e37_79b9_7f4a_7c15;
+
 thread_local! {
     /// The environment of the running host, or null. This has no destructor, because allocators read the clock while a
     /// thread starts and exits.
@@ -133,7 +135,7 @@ impl Environment {
     /// Returns the next random number from SplitMix64.
     fn draw(&self) -> u64 {
         HAS_DRAWN.set(true);
-        self.random.set(self.random.get().wrapping_add(0x9e37_79b9_7f4a_7c15));
+        self.random.set(self.random.get().wrapping_add(SPLITMIX_INCREMENT));
         mix(self.random.get())
     }
 
@@ -155,6 +157,7 @@ impl Environment {
             self.ending.replace(Some(Ending::Refusal(refusal)));
             self.polls_left.set(POLLS_AFTER_REFUSAL);
         }
+        // Count the refused call too, so that a loop which retries it ends.
         self.count_poll();
     }
 
@@ -172,7 +175,7 @@ impl Environment {
     /// Records a refusal, and leaves the server's code for good.
     fn abandon(&self, what: &str, advice: &str) {
         outside_of_host(|| {
-            // A signal may have interrupted a change of the ending.
+            // Keep an earlier refusal, which is the likely cause. The borrow fails if a signal interrupted a change of the ending.
             let text = match self.ending.try_borrow().as_deref() {
                 Ok(Some(Ending::Refusal(first))) => first.clone(),
                 _ => describe(what, self.place(&backtrace()), advice),
@@ -234,7 +237,7 @@ fn mix(word: u64) -> u64 {
     let round = |word: u64, shift: u32, factor: u64| (word ^ word >> shift).wrapping_mul(factor);
     let word = round(word, 30, 0xbf58_476d_1ce4_e5b9);
     let word = round(word, 27, 0x94d0_49bb_1331_11eb);
-    round(word, 31, 1)
+    word ^ word >> 31
 }
 
 fn outside_of_host<T>(work: impl FnOnce() -> T) -> T {

@@ -31,16 +31,17 @@ static DEFAULT_HOOK: OnceLock<Hook> = OnceLock::new();
 pub(super) fn install_hook() {
     static INSTALLED: Once = Once::new();
     INSTALLED.call_once(|| {
+        // The first call takes the program's hook and leaves the default in its place, which the second call then takes.
         set_hook(panic::take_hook());
         DEFAULT_HOOK.get_or_init(panic::take_hook);
         panic::set_hook(Box::new(on_panic));
-        let setters: [fn(Hook); 2] = [panic::set_hook, set_hook];
-        let takers: [fn() -> Hook; 2] = [panic::take_hook, take_hook];
+        let [std_setter, our_setter]: [fn(Hook); 2] = [panic::set_hook, set_hook];
+        let [std_taker, our_taker]: [fn() -> Hook; 2] = [panic::take_hook, take_hook];
         // SAFETY: Each pair has one signature, and the originals take a lock, so they are long enough. No host runs yet,
         // and the simulator has set its hook before this run.
         unsafe {
-            redirect(setters[0] as *const (), setters[1] as *const ());
-            redirect(takers[0] as *const (), takers[1] as *const ());
+            redirect(std_setter as *const (), our_setter as *const ());
+            redirect(std_taker as *const (), our_taker as *const ());
         }
     });
 }
@@ -55,7 +56,8 @@ fn take_hook() -> Hook {
 
 /// Swaps the hook of the running host, or of the program if no host is running. Returns the previous one.
 fn replace_hook(mut hook: Option<Hook>) -> Option<Hook> {
-    if in_host(|host| hook = host.hook.replace(hook.take())).is_none() {
+    let is_in_host = in_host(|host| hook = host.hook.replace(hook.take())).is_some();
+    if !is_in_host {
         std::mem::swap(&mut hook, &mut PROGRAM_HOOK.write().unwrap_or_else(PoisonError::into_inner));
     }
     hook
@@ -118,7 +120,8 @@ fn classify(host: &Environment, info: &PanicHookInfo<'_>) -> Ending {
         let advice =
             "`spawn_blocking` and `block_in_place` have no thread of their own, so use a task and `await`";
         Ending::Refusal(describe("a wait that blocks the thread", host.place(&backtrace()), advice))
-    } else if place::is_ours(location) || (place::is_std(location) && host.machine.is_in_kernel()) {
+    } else if place::is_in_this_crate(location) || (place::is_in_std(location) && host.machine.is_in_kernel())
+    {
         Ending::InternalError(format!("{text}\n{}", backtrace()))
     } else {
         Ending::Panic(text)

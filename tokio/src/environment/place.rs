@@ -17,39 +17,43 @@ impl Frame<'_> {
         self.function.split_once("::")?.0.rsplit(['<', '&', ' ', '(']).next()
     }
 
+    /// Whether the function's name shows that it belongs to the server or one of its libraries, and its line doesn't contradict that.
     fn is_named_outside_of_runtime(&self) -> bool {
-        self.library().is_some_and(|library| {
-            !RUNTIME.contains(&library) && !self.line.is_some_and(|line| is_ours(line) || is_std(line))
-        })
+        let Some(library) = self.library() else { return false };
+        let has_runtime_line = self.line.is_some_and(|line| is_in_this_crate(line) || is_in_std(line));
+        !RUNTIME.contains(&library) && !has_runtime_line
     }
 
     /// Whether the frame is in the user's own source files, and not in a dependency.
-    fn is_users(&self) -> bool {
-        let is_foreign = |line| is_ours(line) || is_std(line) || without_registry(line) != line;
-        self.line.is_some_and(|line| line.contains(".rs:") && !is_foreign(line))
-            && self.library().is_none_or(|library| !RUNTIME.contains(&library))
+    fn is_in_users_source(&self) -> bool {
+        let Some(line) = self.line else { return false };
+        let is_downloaded = without_registry(line) != line;
+        let is_foreign = is_in_this_crate(line) || is_in_std(line) || is_downloaded;
+        let has_runtime_name = self.library().is_some_and(|library| RUNTIME.contains(&library));
+        line.contains(".rs:") && !is_foreign && !has_runtime_name
     }
 }
 
 /// Describes the innermost function of the server or its libraries, with the innermost line of the server if known.
 pub(super) fn caller(backtrace: &str) -> Option<String> {
     let frames = frames_of_host(backtrace);
-    let frame = frames.iter().find(|frame| frame.is_users() || frame.is_named_outside_of_runtime())?;
-    let own_line = frames.iter().find(|frame| frame.is_users()).and_then(|frame| frame.line);
-    Some(match own_line.or(frame.line) {
+    let frame =
+        frames.iter().find(|frame| frame.is_in_users_source() || frame.is_named_outside_of_runtime())?;
+    let users_line = frames.iter().find(|frame| frame.is_in_users_source()).and_then(|frame| frame.line);
+    Some(match users_line.or(frame.line) {
         Some(line) => format!("{} ({})", frame.function, without_registry(line)),
         None => frame.function.to_owned(),
     })
 }
 
 /// Whether a location is in this crate.
-pub(super) fn is_ours(location: &str) -> bool {
+pub(super) fn is_in_this_crate(location: &str) -> bool {
     let sources = file!().trim_end_matches("environment/place.rs");
     location.trim_start_matches("./").starts_with(sources)
 }
 
 /// Whether a location is in the standard library.
-pub(super) fn is_std(location: &str) -> bool {
+pub(super) fn is_in_std(location: &str) -> bool {
     ["/rustc/", "/rust/deps/", "library/"].iter().any(|start| location.starts_with(start))
         || location.contains("/rustlib/src/")
 }
@@ -63,6 +67,7 @@ pub(super) fn without_registry(path: &str) -> &str {
 /// Parses the frames, from the innermost one out to where the simulator called the host.
 fn frames_of_host(backtrace: &str) -> Vec<Frame<'_>> {
     let mut frames = Vec::<Frame<'_>>::new();
+    // Each frame is a line such as `3: name`, which a line such as `at file:1:2` may follow.
     for text in backtrace.lines().map(str::trim) {
         match (text.strip_prefix("at "), frames.last_mut()) {
             (Some(line), Some(frame)) => frame.line = Some(line),

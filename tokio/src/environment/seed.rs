@@ -71,6 +71,7 @@ fn positions_in_builder() -> Option<Vec<usize>> {
         let is_seed = |at: &usize| [[high, low], [low, high]].contains(&[words[*at], words[at + 1]]);
         Vec::from_iter((0..words.len() - 1).filter(is_seed))
     };
+    // The value of tokio's counter is unknown, so try each one.
     (0..COUNTER_MAX).map(positions).find(|found| !found.is_empty())
 }
 
@@ -85,11 +86,13 @@ fn with_fixed_keys<T: Send + 'static>(work: fn() -> T) -> T {
 /// that advances by one step of xorshift* when `futures` draws a number.
 fn position_in_thread_locals() -> Option<usize> {
     let (start, length) = memory::thread_locals()?;
-    let [before, after] = [(); 2].map(|()| {
+    let words_after_a_draw = || {
         draw_in_futures();
         let bytes = memory::copy(start, length)?;
         Some(Vec::from_iter(bytes.as_chunks().0.iter().copied().map(u64::from_ne_bytes)))
-    });
+    };
+    let before = words_after_a_draw();
+    let after = words_after_a_draw();
     let is_step = |(mut state, next): (u64, u64)| {
         state ^= state >> 12;
         state ^= state << 25;

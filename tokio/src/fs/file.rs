@@ -89,11 +89,11 @@ impl OpenOptions {
     /// Checks the options, and converts them to flags for the system call `open`.
     fn flags(&self) -> io::Result<i32> {
         let Self { read, append, truncate, create, create_new, .. } = *self;
-        let is_valid = if self.writes() {
-            !(append && truncate) || create_new
-        } else {
-            read && !(truncate || create || create_new)
-        };
+        // These are the rules of the standard library.
+        let truncates_old_file = truncate && !create_new;
+        let needs_write_access = truncate || create || create_new;
+        let is_valid =
+            if self.writes() { !(append && truncates_old_file) } else { read && !needs_write_access };
         if !is_valid {
             return Err(io::Error::new(ErrorKind::InvalidInput, "these options cannot be combined"));
         }
@@ -233,6 +233,7 @@ impl AsyncRead for File {
         }
         ready!(self.poll_idle(context));
         let mut data = self.read.take().expect("it has begun")?;
+        // The buffer may be smaller than when the read began, so keep what doesn't fit for the next call.
         let rest = data.split_off(data.len().min(buffer.remaining()));
         self.read = (!rest.is_empty()).then_some(Ok(rest));
         buffer.put_slice(&data);

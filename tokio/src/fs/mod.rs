@@ -11,6 +11,7 @@ pub use file::{File, OpenOptions};
 pub use metadata::{DirEntry, FileType, Metadata, ReadDir};
 
 use crate::kernel::{Kernel, SharedKernel};
+use seaworthy_sim::host::FileKind;
 use std::io::{self, ErrorKind};
 use std::path::Path;
 use std::pin::{Pin, pin};
@@ -67,7 +68,7 @@ pub async fn hard_link(original: impl AsRef<Path>, link: impl AsRef<Path>) -> io
 }
 
 pub async fn remove_file(path: impl AsRef<Path>) -> io::Result<()> {
-    in_background(|kernel| kernel.remove(path.as_ref(), false)).await
+    in_background(|kernel| kernel.remove(path.as_ref(), FileKind::File)).await
 }
 
 pub async fn create_dir(path: impl AsRef<Path>) -> io::Result<()> {
@@ -79,7 +80,7 @@ pub async fn create_dir_all(path: impl AsRef<Path>) -> io::Result<()> {
 }
 
 pub async fn remove_dir(path: impl AsRef<Path>) -> io::Result<()> {
-    in_background(|kernel| kernel.remove(path.as_ref(), true)).await
+    in_background(|kernel| kernel.remove(path.as_ref(), FileKind::Directory)).await
 }
 
 pub async fn remove_dir_all(path: impl AsRef<Path>) -> io::Result<()> {
@@ -113,10 +114,10 @@ fn remove_all(kernel: &mut Kernel, path: &Path) -> io::Result<()> {
         if is_directory {
             remove_all(kernel, &path.join(name))?;
         } else {
-            kernel.remove(&path.join(name), false)?;
+            kernel.remove(&path.join(name), FileKind::File)?;
         }
     }
-    kernel.remove(path, true)
+    kernel.remove(path, FileKind::Directory)
 }
 
 /// Performs an operation, and then yields. This mimics tokio, which runs it on another thread: other tasks run in the

@@ -8,16 +8,20 @@ use std::ops::RangeInclusive;
 
 const LOOPBACK: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
 
+/// The addresses to which the number of a node or a client is added.
+const NODE_BASE: Ipv4Addr = Ipv4Addr::new(10, 0, 0, 0);
+const CLIENT_BASE: Ipv4Addr = Ipv4Addr::new(10, 0, 1, 0);
+
 /// The ephemeral ports, from which Linux picks one for a socket that asks for port 0.
 const EPHEMERAL_PORTS: RangeInclusive<u16> = 32_768..=60_999;
 
 /// Returns the socket address of a port on a host.
 pub(crate) fn address(host: HostId, port: u16) -> SocketAddr {
-    let number = match host.node() {
-        Some(node) => node.get() as u32,
-        None => 256 + host.client().unwrap_or_default(),
+    let bits = match host.node() {
+        Some(node) => NODE_BASE.to_bits() + node.get() as u32,
+        None => CLIENT_BASE.to_bits() + host.client().unwrap_or_default(),
     };
-    (Ipv4Addr::from_bits((10 << 24) | number), port).into()
+    (Ipv4Addr::from_bits(bits), port).into()
 }
 
 /// Whether a socket that is bound to `bound` gets what is sent to `to`.
@@ -92,8 +96,8 @@ impl Kernel {
     }
 
     fn next_port(&mut self) -> u16 {
-        let next = Some(self.last_port + 1).filter(|port| EPHEMERAL_PORTS.contains(port));
-        self.last_port = next.unwrap_or(*EPHEMERAL_PORTS.start());
+        let next = self.last_port + 1;
+        self.last_port = if EPHEMERAL_PORTS.contains(&next) { next } else { *EPHEMERAL_PORTS.start() };
         self.last_port
     }
 }

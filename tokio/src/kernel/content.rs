@@ -22,7 +22,7 @@ impl Content {
         let count = self.size.saturating_sub(offset).min(buffer.len() as u64) as usize;
         let mut done = 0;
         while done < count {
-            let (number, start, length) = piece(offset + done as u64, count - done);
+            let Piece { number, start, length } = Piece::first_of(offset + done as u64, count - done);
             let target = &mut buffer[done..done + length];
             match self.blocks.get(&number) {
                 Some(block) => target.copy_from_slice(&block[start..start + length]),
@@ -37,7 +37,7 @@ impl Content {
     pub(super) fn write(&mut self, offset: u64, data: &[u8], mut free_blocks: u64) -> usize {
         let mut done = 0;
         while done < data.len() {
-            let (number, start, length) = piece(offset + done as u64, data.len() - done);
+            let Piece { number, start, length } = Piece::first_of(offset + done as u64, data.len() - done);
             let block = match self.blocks.entry(number) {
                 Entry::Occupied(entry) => entry.into_mut(),
                 Entry::Vacant(_) if free_blocks == 0 => break,
@@ -55,17 +55,28 @@ impl Content {
 
     pub(super) fn resize(&mut self, size: u64) {
         self.size = size;
+        // Drop the blocks beyond the end, and zero the rest of the block in which the file ends.
         self.blocks.split_off(&size.div_ceil(BLOCK as u64));
-        let (last, start, _) = piece(size, 0);
-        if let Some(block) = self.blocks.get_mut(&last) {
+        let Piece { number, start, .. } = Piece::first_of(size, 0);
+        if let Some(block) = self.blocks.get_mut(&number) {
             block[start..].fill(0);
         }
     }
 }
 
-/// Returns the number of the block that contains `offset`, the offset within that block, and how many of the next
-/// `length` bytes lie in it.
-fn piece(offset: u64, length: usize) -> (u64, usize, usize) {
-    let start = (offset % BLOCK as u64) as usize;
-    (offset / BLOCK as u64, start, length.min(BLOCK - start))
+/// A range of bytes within one block.
+struct Piece {
+    /// The number of the block.
+    number: u64,
+    /// The offset within the block.
+    start: usize,
+    length: usize,
+}
+
+impl Piece {
+    /// The part of the `length` bytes at `offset` that lies in their first block.
+    fn first_of(offset: u64, length: usize) -> Self {
+        let start = (offset % BLOCK as u64) as usize;
+        Self { number: offset / BLOCK as u64, start, length: length.min(BLOCK - start) }
+    }
 }

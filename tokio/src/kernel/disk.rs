@@ -49,7 +49,9 @@ impl Disk {
         for number in start.files.iter().flat_map(|stored| stored.entries.values()) {
             files.get_mut(number).expect("each name has a file").references += 1;
         }
-        files.entry(seaworthy_sim::host::ROOT).or_insert_with(|| Inode::new(true)).references += 1;
+        // The root has no name, so give it a reference that keeps it alive.
+        let empty_directory = || Inode { is_directory: true, ..Inode::default() };
+        files.entry(seaworthy_sim::host::ROOT).or_insert_with(empty_directory).references += 1;
         Self {
             used_blocks: files.values().map(|inode| inode.content.used_blocks()).sum(),
             files,
@@ -116,6 +118,7 @@ impl Kernel {
         let allowed_blocks = (self.disk.max_data / BLOCK as u64).saturating_sub(self.disk.used_blocks);
         let count =
             self.disk.change(file, |content| content.write(*offset, data, free_blocks.min(allowed_blocks)));
+        // If the simulator's limit stopped the write, and not a full disk, the run can't be judged.
         if count < data.len() && allowed_blocks < free_blocks {
             refuse_excess(self.disk.max_data, "in its files", DATA_LIMIT);
         }
@@ -155,8 +158,8 @@ impl Kernel {
 
     pub(crate) fn take_sync_result(&mut self, id: u64) -> io::Result<()> {
         match self.disk.sync_results.remove(&id) {
-            Some(false) => Ok(()),
-            Some(true) => fail(libc::EIO),
+            Some(has_failed) if has_failed => fail(libc::EIO),
+            Some(_) => Ok(()),
             None => fail(libc::EAGAIN),
         }
     }

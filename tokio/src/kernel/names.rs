@@ -40,7 +40,7 @@ impl Kernel {
     /// Creates `/data` and `/tmp` on a blank disk.
     pub(super) fn install_directories(&mut self) {
         for name in ["data", "tmp"] {
-            self.create((ROOT, name.to_owned()), FileKind::Directory);
+            self.create(ROOT, name.to_owned(), FileKind::Directory);
         }
         self.calls.push(Call::Install);
     }
@@ -56,7 +56,10 @@ impl Kernel {
         let file = match place.file {
             _ if has(libc::O_CREAT) && place.ends_with_slash => return fail(libc::EISDIR),
             Some(_) if has(libc::O_EXCL) => return fail(libc::EEXIST),
-            None if has(libc::O_CREAT) => self.create(place.entry()?, FileKind::File),
+            None if has(libc::O_CREAT) => {
+                let (directory, name) = place.entry()?;
+                self.create(directory, name, FileKind::File)
+            }
             _ => place.existing()?,
         };
         if self.is_directory(file) && has(libc::O_WRONLY | libc::O_RDWR) {
@@ -92,7 +95,8 @@ impl Kernel {
         if self.disk.free_blocks() == 0 {
             return fail(libc::ENOSPC);
         }
-        self.create(place.entry()?, FileKind::Directory);
+        let (directory, name) = place.entry()?;
+        self.create(directory, name, FileKind::Directory);
         Ok(())
     }
 
@@ -112,10 +116,13 @@ impl Kernel {
         Ok(())
     }
 
-    pub(crate) fn remove(&mut self, path: &Path, wants_directory: bool) -> io::Result<()> {
+    /// Removes a name, which must refer to a file of this `kind`.
+    pub(crate) fn remove(&mut self, path: &Path, kind: FileKind) -> io::Result<()> {
+        let wants_directory = kind == FileKind::Directory;
         let place = self.resolve(path)?;
         let file = place.existing()?;
-        if wants_directory && path.to_string_lossy().trim_end_matches('/').rsplit('/').next() == Some(".") {
+        let ends_with_dot = || path.to_string_lossy().trim_end_matches('/').rsplit('/').next() == Some(".");
+        if wants_directory && ends_with_dot() {
             return fail(libc::EINVAL);
         }
         self.check_removable(file, wants_directory)?;
@@ -133,8 +140,10 @@ impl Kernel {
         let file = from.existing()?;
         match to.file {
             _ if to.ends_with_slash && !self.is_directory(file) => return fail(libc::ENOTDIR),
+            // A directory can't move into itself.
             _ if to.directories.contains(&file) => return fail(libc::EINVAL),
             Some(old) if old == file => return Ok(()),
+            // The directory to replace contains the source.
             Some(old) if from.directories.contains(&old) => return fail(libc::ENOTEMPTY),
             Some(old) => self.check_removable(old, self.is_directory(file))?,
             None => {}
@@ -158,10 +167,11 @@ impl Kernel {
     /// Follows a path from the root. Only its last component may be missing.
     fn resolve(&self, path: &Path) -> io::Result<Place> {
         let Some(path) = path.to_str().filter(|path| !path.contains('\0')) else { return fail(libc::EINVAL) };
-        let file = (!path.is_empty()).then_some(ROOT);
+        if path.is_empty() {
+            return fail(libc::ENOENT);
+        }
         let ends_with_slash = path.ends_with('/');
-        let mut place = Place { directories: vec![ROOT], name: None, file, ends_with_slash };
-        place.existing()?;
+        let mut place = Place { directories: vec![ROOT], name: None, file: Some(ROOT), ends_with_slash };
         for name in path.split('/').filter(|name| !name.is_empty()) {
             let directory = place.existing()?;
             if !self.is_directory(directory) {
@@ -170,17 +180,20 @@ impl Kernel {
             if NAME_MAX < name.len() {
                 return fail(libc::ENAMETOOLONG);
             }
-            if place.name.take().is_some() {
+            // Enter the directory that the previous component named. After `.` or `..`, it is in the list already.
+            if place.name.is_some() {
                 place.directories.push(directory);
             }
             if name == ".." && directory != ROOT {
                 place.directories.pop();
             }
-            place.name = Some(name.to_owned()).filter(|name| name != "." && name != "..");
-            place.file = match place.name {
-                Some(_) => self.disk.files[&directory].entries.get(name).copied(),
-                None => Some(place.directory()),
-            };
+            if name == "." || name == ".." {
+                place.name = None;
+                place.file = Some(place.directory());
+            } else {
+                place.name = Some(name.to_owned());
+                place.file = self.disk.files[&directory].entries.get(name).copied();
+            }
         }
         match place.file {
             Some(file) if ends_with_slash && !self.is_directory(file) => fail(libc::ENOTDIR),
@@ -192,7 +205,7 @@ impl Kernel {
         self.disk.files[&file].is_directory
     }
 
-    fn create(&mut self, (directory, name): (u64, String), kind: FileKind) -> u64 {
+    fn create(&mut self, directory: u64, name: String, kind: FileKind) -> u64 {
         let file = self.disk.next_file;
         let is_directory = kind == FileKind::Directory;
         self.disk.next_file += 1;

@@ -75,10 +75,12 @@ impl Stream {
 
     pub(crate) fn check_connected(&mut self) -> io::Result<()> {
         // A reset after the connection was made is reported by the first read or write.
-        match (self.is_connected, self.is_gone) {
-            (true, _) => Ok(()),
-            (false, true) => self.take_error(),
-            (false, false) => fail(libc::EAGAIN),
+        if self.is_connected {
+            Ok(())
+        } else if self.is_gone {
+            self.take_error()
+        } else {
+            fail(libc::EAGAIN)
         }
     }
 
@@ -94,6 +96,7 @@ impl Stream {
     /// Passes up to `limit` bytes to `put`, in pieces, and returns their number.
     pub(crate) fn peek(&mut self, limit: usize, mut put: impl FnMut(&[u8])) -> io::Result<usize> {
         self.check_readable()?;
+        // An error is reported only after the data, and not at all if the peer ended the stream in order.
         if self.inbox.is_empty() && !self.peer_has_ended {
             self.take_error()?;
         }
@@ -146,6 +149,7 @@ impl Kernel {
         match twin {
             _ if count == 0 => {}
             Some(twin) if self.streams.contains_key(&twin) => self.on_received(twin, data),
+            // The other end has been closed, and answers the data with a reset.
             Some(_) => self.on_failed(number, StreamError::Reset),
             None => self.calls.push(Call::Send { stream: number, data }),
         }
@@ -172,7 +176,7 @@ impl Kernel {
         let Some(stream) = self.streams.remove(&number).filter(|stream| !stream.is_gone) else { return };
         // As on Linux, closing with unread data resets the connection.
         let resets = stream.options.resets_at_close || !stream.inbox.is_empty();
-        if let Some(local) = stream.address_if_it_ends_first().filter(|_| !resets) {
+        if !resets && let Some(local) = stream.address_if_it_ends_first() {
             self.begin_time_wait(local);
         }
         match (stream.twin, resets) {

@@ -59,14 +59,16 @@ impl OwnedWriteHalf {
     }
 
     pub fn forget(mut self) {
-        self.1 = false;
+        let Self(_, shuts_down_on_drop) = &mut self;
+        *shuts_down_on_drop = false;
     }
 }
 
 impl Drop for OwnedWriteHalf {
     fn drop(&mut self) {
-        if self.1 {
-            self.shut_down();
+        let Self(stream, shuts_down_on_drop) = self;
+        if *shuts_down_on_drop {
+            stream.shut_down();
         }
     }
 }

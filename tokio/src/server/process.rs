@@ -56,12 +56,15 @@ impl<S: Server> Process<S> {
         let next_timer = event_loop.step(Duration::from_nanos(now.0), || begin(server, &self.host));
         let next_timer = next_timer.and_then(|time| u64::try_from(time.as_nanos()).ok());
         self.deadline = next_timer.map_or(Instant::NEVER, Instant);
-        if self.host.node().0.node().is_some() && environment::abandoned().is_none() {
+        let Node(host_id) = self.host.node();
+        let is_node = host_id.node().is_some();
+        if is_node && environment::abandoned().is_none() {
             // Do this even if the run isn't being recorded, so that both kinds of run create the same hash maps.
             (self.leads, self.state_text) =
                 event_loop.enter(|| (server.leads(), server.state_text())).unwrap_or_default();
         }
         let ending = event_loop.take_ending();
+        // What the step did counts even if the server panicked, but not if the simulation itself failed.
         if let None | Some(Ending::Panic(_)) = ending {
             let Statements { marks, facts } = std::mem::take(&mut *self.host.statements());
             marks.into_iter().for_each(|name| effects.mark(name));
@@ -127,11 +130,16 @@ impl<S: Server> Replica for Process<S> {
             signal: Default::default(),
             statements: Default::default(),
         }));
-        let running = catch_panic(|| kernel.lock().mount(start))
+        let started = catch_panic(|| kernel.lock().mount(start))
             .map_err(|panic| Ending::InternalError(panic.to_string()))
-            .and_then(|()| Running::new(kernel, boot.config.seed, now, start.wall_offset))
-            .map_err(|ending| effects.call(last_call(ending)))
-            .ok();
+            .and_then(|()| Running::new(kernel, boot.config.seed, now, start.wall_offset));
+        let running = match started {
+            Ok(running) => Some(running),
+            Err(ending) => {
+                effects.call(last_call(ending));
+                None
+            }
+        };
         let mut process = Self {
             running,
             host,
@@ -142,6 +150,7 @@ impl<S: Server> Replica for Process<S> {
             state_text: None,
         };
         process.run(now, effects, |server, host| {
+            // The host of a client or the operator has no main task.
             if start.id.node().is_some() {
                 spawn_local(main(Rc::clone(server), host.clone()));
             }
@@ -214,6 +223,7 @@ impl<S: Server> HostServer for Process<S> {
         let replies = Rc::clone(&self.replies);
         let subscriber = Rc::clone(&self.subscriber);
         self.run(now, effects, |server, host| {
+            // The subscriber answers the commands about a subscription. The application is generic, so that takes downcasts.
             let workload_command = (&command as &dyn Any).downcast_ref::<workloads::Command>();
             if let Some(entries) =
                 workload_command.and_then(|command| subscriber.carry_out(server, host, node, command))
@@ -228,18 +238,8 @@ impl<S: Server> HostServer for Process<S> {
             let server = Rc::clone(server);
             let host = host.clone();
             spawn_local(async move {
-                let is_read = S::Application::is_read(&command);
-                let result =
-                    server.perform(&host, node, command).await.map_err(|Failure { is_refused, text }| {
-                        host.note(format_args!("its operation at {node} has failed: {text}"));
-                        // The simulator takes `NotLeader` to mean that the operation had no effect.
-                        if is_refused || is_read {
-                            Refusal::NotLeader { leader: None }
-                        } else {
-                            Refusal::Unknown { leader: None }
-                        }
-                    });
-                replies.borrow_mut().push((token, result.map(Outcome::Answer)));
+                let reply = reply_to(&*server, &host, node, command).await;
+                replies.borrow_mut().push((token, reply));
             });
         });
     }
@@ -271,6 +271,29 @@ async fn main<S: Server>(server: Rc<S>, host: Host) {
         Err(error) => host.exit(format_args!("`start` has failed: {}", with_causes(&error))),
         Ok(()) if host.0.signal.initialized() => host.exit("`start` has returned"),
         Ok(()) => {}
+    }
+}
+
+/// Performs a client's operation, and converts the result for the simulator.
+async fn reply_to<S: Server>(
+    server: &S,
+    host: &Host,
+    node: Node,
+    command: <S::Application as Application>::Command,
+) -> ReplyOf<Process<S>> {
+    let is_read = S::Application::is_read(&command);
+    match server.perform(host, node, command).await {
+        Ok(answer) => Ok(Outcome::Answer(answer)),
+        Err(Failure { is_refused, text }) => {
+            host.note(format_args!("its operation at {node} has failed: {text}"));
+            // The simulator takes `NotLeader` to mean that the operation had no effect.
+            let had_no_effect = is_refused || is_read;
+            Err(if had_no_effect {
+                Refusal::NotLeader { leader: None }
+            } else {
+                Refusal::Unknown { leader: None }
+            })
+        }
     }
 }
 

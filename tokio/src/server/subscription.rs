@@ -89,6 +89,7 @@ impl Subscriber {
             return None;
         };
         self.commands.set(self.commands.get() + 1);
+        // Wake an earlier command that is still waiting, so that it notices that it is no longer the latest.
         if let Some((subscription, _)) = &*self.current.borrow() {
             subscription.changed.notify_waiters();
         }
@@ -110,23 +111,26 @@ impl Subscriber {
     /// Waits up to `wait` for news, and returns the answer to the command with the number `command`.
     async fn receive(self: Rc<Self>, command: u64, wait: Duration) -> Entries {
         let is_latest = || self.commands.get() == command;
-        let is_last = |part: &Entries| part.has_ended || part.trimmed.is_some();
+        let ends_subscription = |batch: &Entries| batch.has_ended || batch.trimmed.is_some();
         let current = self.current.borrow().as_ref().map(|(subscription, _)| Rc::clone(subscription));
         if let Some(subscription) = &current {
-            let news =
-                subscription.wait_until(|part| !is_latest() || !part.entries.is_empty() || is_last(part));
+            let news = subscription
+                .wait_until(|batch| !is_latest() || !batch.entries.is_empty() || ends_subscription(batch));
             _ = timeout(wait, news).await;
         }
-        let Some(subscription) = current.filter(|_| is_latest()) else {
-            let mut ended = Entries::default();
-            ended.has_ended = true;
-            return ended;
+        let subscription = match current {
+            Some(subscription) if is_latest() => subscription,
+            _ => {
+                let mut ended = Entries::default();
+                ended.has_ended = true;
+                return ended;
+            }
         };
-        let part = subscription.change(std::mem::take);
-        if is_last(&part) {
+        let batch = subscription.change(std::mem::take);
+        if ends_subscription(&batch) {
             self.current.take();
         }
-        part
+        batch
     }
 }
 

@@ -49,10 +49,14 @@ pub(super) fn prepare() {
 pub(super) unsafe fn open(host: &Environment, path: *const c_char, flags: c_int) -> Option<isize> {
     // SAFETY: The caller has promised it.
     let path = unsafe { to_path(path) }?;
-    if flags & (libc::O_ACCMODE | libc::O_CREAT | libc::O_TRUNC) != libc::O_RDONLY {
+    let only_reads = flags & (libc::O_ACCMODE | libc::O_CREAT | libc::O_TRUNC) == libc::O_RDONLY;
+    if !only_reads {
         return refuse(host, path);
     }
-    text_about_cores(path).map(file_with).or_else(|| read(host, path))
+    match text_about_cores(path) {
+        Some(text) => Some(file_with(text)),
+        None => read(host, path),
+    }
 }
 
 /// Handles a call that only asks about a path, such as `stat`.
@@ -124,7 +128,10 @@ fn file_with(text: &str) -> isize {
 
 /// Converts a path argument. Returns `None` if it is null or empty, as in calls that refer to a descriptor.
 unsafe fn to_path<'a>(path: *const c_char) -> Option<&'a Path> {
+    if path.is_null() {
+        return None;
+    }
     // SAFETY: The caller has promised a C string.
-    let bytes = (!path.is_null()).then(|| unsafe { CStr::from_ptr(path) }.to_bytes())?;
+    let bytes = unsafe { CStr::from_ptr(path) }.to_bytes();
     (!bytes.is_empty()).then(|| Path::new(OsStr::from_bytes(bytes)))
 }

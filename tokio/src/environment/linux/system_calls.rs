@@ -48,6 +48,8 @@ const PASSED_ON: &[c_long] = &[
 
 /// Returns the result of a trapped call, or `None` to pass it on to Linux.
 ///
+/// `a`, `b` and `c` are the call's first three arguments. The path is `a`, or `b` in the calls that take a directory first.
+///
 /// The call may come from the allocator, so this function must not allocate for any call that an allocator makes.
 ///
 /// # Safety
@@ -68,7 +70,9 @@ pub(super) unsafe fn answer(host: &Environment, number: c_long, [a, b, c, ..]: A
 
             SYS_openat => real_files::open(host, b as _, c as c_int),
             SYS_openat2 => {
-                real_files::open(host, b as _, (c as *const u64).as_ref().map_or(0, |how| *how as c_int))
+                // `c` points to a struct whose first field is the flags.
+                let flags = (c as *const u64).as_ref().map_or(0, |flags| *flags as c_int);
+                real_files::open(host, b as _, flags)
             }
             SYS_statx | SYS_newfstatat | SYS_faccessat | SYS_faccessat2 | SYS_readlinkat => {
                 real_files::look_up(host, b as _)

@@ -50,32 +50,46 @@ pub(super) unsafe extern "C" fn on_signal(_: c_int, info: *mut siginfo_t, contex
 fn filter() -> Vec<sock_filter> {
     let instruction = |code: u32, k: u32| sock_filter { code: code as u16, jt: 0, jf: 0, k };
     let load = |offset: usize| instruction(BPF_LD | BPF_W | BPF_ABS, offset as u32);
-    // A comparison skips `jt` instructions if the loaded word equals `k`, and `jf` instructions otherwise.
-    let compare = |k: u32, jt: u8, jf: u8| sock_filter { jt, jf, ..instruction(BPF_JMP | BPF_JEQ, k) };
+    // These skip `count` instructions, depending on whether the loaded word equals `value`.
+    let skip_if = |value: u32, count: u8| sock_filter { jt: count, ..instruction(BPF_JMP | BPF_JEQ, value) };
+    let skip_unless =
+        |value: u32, count: u8| sock_filter { jf: count, ..instruction(BPF_JMP | BPF_JEQ, value) };
     let allow = instruction(BPF_RET, libc::SECCOMP_RET_ALLOW);
     let trap = instruction(BPF_RET, libc::SECCOMP_RET_TRAP);
-    let argument = |number: usize| offset_of!(seccomp_data, args) + 8 * number;
+    let argument = |number: usize| offset_of!(seccomp_data, args) + size_of::<u64>() * number;
+    // BPF loads 32 bits at a time, so a 64-bit value takes two comparisons.
+    let load_high_half = |offset: usize| load(offset + size_of::<u32>());
     let address = offset_of!(seccomp_data, instruction_pointer);
     let gate = gate_address();
 
     let mut filter = vec![load(offset_of!(seccomp_data, nr))];
-    filter.extend(NOT_TRAPPED.iter().flat_map(|number| [compare(*number as u32, 0, 1), allow]));
-    // Trap `futex` only if it waits with a timeout, which is argument 3. Locks between real threads need its other uses.
+    filter.extend(NOT_TRAPPED.iter().flat_map(|number| [skip_unless(*number as u32, 1), allow]));
+    // Trap `futex` only if it waits with a timeout. Locks between real threads need its other uses.
+    let operation = argument(1);
+    let timeout = argument(3);
     filter.extend([
-        compare(libc::SYS_futex as u32, 0, 9),
-        load(argument(1)),
+        skip_unless(libc::SYS_futex as u32, 9), // Another call: go to the check of the gate.
+        load(operation),
         instruction(BPF_ALU | BPF_AND, libc::FUTEX_CMD_MASK as u32),
-        compare(libc::FUTEX_WAIT as u32, 1, 0),
-        compare(libc::FUTEX_WAIT_BITSET as u32, 0, 4),
-        load(argument(3)),
-        compare(0, 0, 3),
-        load(argument(3) + 4),
-        compare(0, 0, 1),
+        skip_if(libc::FUTEX_WAIT as u32, 1),
+        skip_unless(libc::FUTEX_WAIT_BITSET as u32, 4), // No wait: go to `allow`.
+        // If either half of the pointer is not 0, there is a timeout: go to the check of the gate.
+        load(timeout),
+        skip_unless(0, 3),
+        load_high_half(timeout),
+        skip_unless(0, 1),
         allow,
     ]);
-    // Allow any call from the gate. BPF compares 32 bits at a time.
+    // Allow any call from the gate. Both skips lead to `trap`.
     let low = gate as u32;
     let high = (gate >> 32) as u32;
-    filter.extend([load(address), compare(low, 0, 3), load(address + 4), compare(high, 0, 1), allow, trap]);
+    filter.extend([
+        load(address),
+        skip_unless(low, 3),
+        load_high_half(address),
+        skip_unless(high, 1),
+        allow,
+        trap,
+    ]);
     filter
 }

@@ -119,27 +119,38 @@ pub(super) unsafe extern "C" fn on_signal(_: c_int, _: *mut siginfo_t, context: 
 /// Updates all watches for this tick, and marks and returns the threads whose step is overdue.
 fn overdue_threads() -> Vec<Arc<RunThread>> {
     let mut watches = WATCHED.lock().unwrap_or_else(PoisonError::into_inner);
-    watches.retain_mut(|watch| watch.thread.upgrade().map(|thread| watch.update(&thread)).is_some());
+    watches.retain_mut(|watch| {
+        // Forget the threads that have ended.
+        let Some(thread) = watch.thread.upgrade() else { return false };
+        watch.update(&thread);
+        true
+    });
+    // A busy thread may hold the lock that the others wait for, so their waits don't count yet.
     if watches.iter().any(|watch| watch.is_busy) {
         watches.iter_mut().for_each(|watch| watch.waits = 0);
     }
-    let overdue = watches.iter().filter_map(|watch| {
+    let mut overdue = Vec::new();
+    for watch in watches.iter() {
         let is_waiting = step_seconds().max(WAITS_MIN) <= watch.waits;
-        let is_slow =
-            u64::from(step_seconds()) <= watch.cpu_time.saturating_sub(watch.first_cpu_time).as_secs();
-        let thread = watch.thread.upgrade().filter(|_| is_waiting || is_slow)?;
-        thread.is_waiting.store(is_waiting, SeqCst);
-        thread.overdue.store(watch.step, SeqCst);
-        Some(thread)
-    });
-    overdue.collect()
+        let cpu_time_in_step = watch.cpu_time.saturating_sub(watch.first_cpu_time);
+        let is_slow = u64::from(step_seconds()) <= cpu_time_in_step.as_secs();
+        if (is_waiting || is_slow)
+            && let Some(thread) = watch.thread.upgrade()
+        {
+            thread.is_waiting.store(is_waiting, SeqCst);
+            thread.overdue.store(watch.step, SeqCst);
+            overdue.push(thread);
+        }
+    }
+    overdue
 }
 
 impl Watch {
     fn update(&mut self, thread: &RunThread) {
         let step = thread.step.load(SeqCst);
         let cpu_time = thread.cpu_time();
-        if step != self.step || step.is_multiple_of(2) {
+        let is_between_steps = step.is_multiple_of(2);
+        if step != self.step || is_between_steps {
             self.step = step;
             self.first_cpu_time = cpu_time;
             self.is_busy = false;
@@ -180,6 +191,7 @@ impl RunThread {
     /// Whether the thread is in a system call. Writes don't count, because they wait for whoever reads our output.
     fn is_blocked(&self) -> bool {
         let state = fs::read_to_string(format!("/proc/self/task/{}/syscall", self.id)).unwrap_or_default();
+        // The file begins with the number of the call, or with -1 or `running` if there is none.
         let number = state.split(' ').next().and_then(|word| word.parse::<c_long>().ok());
         number.is_some_and(|number| 0 <= number && ![libc::SYS_write, libc::SYS_writev].contains(&number))
     }
@@ -190,7 +202,10 @@ impl RunThread {
 
     /// Signals the thread repeatedly until its overdue step ends.
     fn interrupt(&self) {
-        for _ in (0..=SIGNALS_MAX).take_while(|_| self.is_overdue()) {
+        for _ in 0..=SIGNALS_MAX {
+            if !self.is_overdue() {
+                return;
+            }
             // SAFETY: The handler of the signal ignores it unless its thread is overdue.
             unsafe { libc::syscall(libc::SYS_tgkill, libc::getpid(), self.id, SIGNAL) };
             thread::sleep(Duration::from_millis(1));
