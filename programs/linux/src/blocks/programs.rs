@@ -49,7 +49,8 @@ pub(super) fn kind_of(file: &MappedFile) -> Option<ProgramKind> {
     }
     let program = search_cache::remembered(file, &[], || {
         let bytes = FileView::of(file.real.as_fd()).ok()?;
-        (!is_in_system_folder || may_serve(&Code::parse(&bytes)?)).then(|| id_of(&bytes))
+        let is_tool = is_in_system_folder && !may_serve(&Code::parse(&bytes)?);
+        if is_tool { None } else { Some(id_of(&bytes)) }
     });
     let Some(program) = program else { return Some(ProgramKind::Tool) };
     let path = std::fs::read_link(format!("/proc/self/fd/{}", file.real.as_raw_fd())).unwrap_or_default();
@@ -74,6 +75,7 @@ fn is_interpreter(file: &MappedFile, name: &str) -> bool {
 }
 
 pub(super) fn id_of(program: &[u8]) -> ProgramId {
+    // Keep 53 bits, because the protocol's numbers are below 2^53.
     xxh3_64(program) >> 11
 }
 

@@ -41,7 +41,8 @@ impl Code<'_> {
         let is_stub = |address| {
             stubs.iter().any(|(start, bytes)| (*start..start + bytes.len() as u64).contains(&address))
         };
-        let mut functions = self.listed_functions(usize::MAX, true);
+        let reads_frames = true;
+        let mut functions = self.listed_functions(usize::MAX, reads_frames);
         functions.dedup_by(|next, kept| next.start < kept.end);
         functions.retain(|function| !is_stub(function.start));
         functions
@@ -53,7 +54,8 @@ impl Code<'_> {
         // The function may contain a data table, where a breakpoint would change what the program computes. In that
         // case, only its first instruction is safe.
         if !is_all_code(&instructions, function) {
-            instructions.truncate(usize::from(instructions.first().is_some_and(|it| !it.is_invalid())));
+            let is_first_valid = instructions.first().is_some_and(|first| !first.is_invalid());
+            instructions.truncate(if is_first_valid { 1 } else { 0 });
         }
         let mut targets = Vec::from_iter(instructions.iter().map(Instruction::near_branch_target));
         targets.retain(|target| function.contains(target));
@@ -61,14 +63,14 @@ impl Code<'_> {
         targets.sort_unstable();
         let is_target = |instruction: &Instruction| targets.binary_search(&instruction.ip()).is_ok();
         let mut blocks = Vec::<Range<Address>>::new();
-        let mut before = FlowControl::Return;
+        let mut previous_flow = FlowControl::Return;
         for (position, instruction) in instructions.iter().enumerate() {
-            let is_skipped = match before {
+            let is_skipped = match previous_flow {
                 _ if is_target(instruction) => false,
                 // A compiler may put padding or a trap after a call that it knows will not return.
                 FlowControl::Call | FlowControl::IndirectCall => {
-                    let mut block = instructions[position..].iter().take_while(|it| !is_target(it));
-                    block.all(|it| is_padding(it) || it.mnemonic() == Mnemonic::Ud2)
+                    let mut block = instructions[position..].iter().take_while(|next| !is_target(next));
+                    block.all(|next| is_padding(next) || next.mnemonic() == Mnemonic::Ud2)
                 }
                 FlowControl::UnconditionalBranch
                 | FlowControl::IndirectBranch
@@ -81,13 +83,15 @@ impl Code<'_> {
             }
             // Whatever follows a jump begins a block. This finds most targets of jump tables without reading the
             // tables.
-            let falls_through =
-                matches!(before, FlowControl::Next | FlowControl::Interrupt | FlowControl::XbeginXabortXend);
+            let falls_through = matches!(
+                previous_flow,
+                FlowControl::Next | FlowControl::Interrupt | FlowControl::XbeginXabortXend
+            );
             match blocks.last_mut() {
                 Some(block) if falls_through && !is_target(instruction) => block.end = instruction.next_ip(),
                 _ => blocks.push(instruction.ip()..instruction.next_ip()),
             }
-            before = instruction.flow_control();
+            previous_flow = instruction.flow_control();
         }
         blocks
     }

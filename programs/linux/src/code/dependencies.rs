@@ -89,15 +89,16 @@ fn parts_of(path: &str) -> Vec<&str> {
 /// The name must cover the package's own folder or the folder of all packages. Otherwise `time` would match `tokio/src/time`, and
 /// `raft` would match everything that a project in `/home/me/raft` has vendored.
 fn is_in_package(file: &[&str], name: &[&str]) -> bool {
-    let covers = |position: usize| {
+    // Whether the name matches a run of the file's components that includes the one at `position`.
+    let name_covers = |position: usize| {
         let mut starts = (position + 1).saturating_sub(name.len())..=position;
         starts.any(|start| file.get(start..).is_some_and(|rest| begins_with(rest, name)))
     };
     PACKAGE_FOLDERS.iter().any(|(folder, offsets)| {
         let mut ends = (folder.len()..file.len()).filter(|end| file[..*end].ends_with(folder));
         ends.any(|end| {
-            name.last() == folder.last() && covers(end - 1)
-                || offsets.iter().any(|offset| covers(end + offset))
+            let names_whole_folder = name.last() == folder.last() && name_covers(end - 1);
+            names_whole_folder || offsets.iter().any(|offset| name_covers(end + offset))
         })
     })
 }

@@ -6,7 +6,7 @@ use super::dependencies::Dependencies;
 use super::go::GoRow;
 use super::lines::{is_own_source, is_standard_source};
 use super::omissions::Omissions;
-use super::own_go::OwnFunction;
+use super::own_go::{ClassifiedCall, OwnFunction};
 use super::{Code, Section, demangle, signature};
 use crate::memory::Address;
 use elf::abi::STT_FUNC;
@@ -22,6 +22,10 @@ const STANDARD_NAMES: &str = "_ std:: core:: alloc:: addr2line:: adler2:: gimli:
 
 /// The functions that the linker adds to every C program.
 const STARTUP_NAMES: [&str; 3] = ["deregister_tm_clones", "register_tm_clones", "frame_dummy"];
+
+// The file and line of a function that is known only by its symbol.
+const NO_FILE: &str = "";
+const NO_LINE: u32 = 0;
 
 /// Builds the [`ProgramCode`] of one program.
 #[derive(Default)]
@@ -79,9 +83,10 @@ impl<'a> Code<'a> {
     fn function_symbols(&self) -> Vec<(Address, &'a str)> {
         let tables = [self.file.dynamic_symbol_table(), self.file.symbol_table()];
         let named = tables.into_iter().flatten().flatten().flat_map(|(symbols, names)| {
-            let functions =
-                symbols.into_iter().filter(|it| it.st_symtype() == STT_FUNC && !it.is_undefined());
-            functions.filter_map(move |it| Some((it.st_value, names.get(it.st_name as usize).ok()?)))
+            symbols
+                .into_iter()
+                .filter(|symbol| symbol.st_symtype() == STT_FUNC && !symbol.is_undefined())
+                .filter_map(move |symbol| Some((symbol.st_value, names.get(symbol.st_name as usize).ok()?)))
         });
         named.collect()
     }
@@ -90,16 +95,21 @@ impl<'a> Code<'a> {
 impl Description {
     fn add_native(&mut self, code: &Code<'_>, path: &Path) {
         let own_sections = code.line_sections();
-        let bytes = if own_sections.is_none() { code.debug_file(path) } else { None };
-        let separate = bytes.as_deref().and_then(Code::parse);
+        // The debug information may be in a separate file, and part of it in a file that several programs share.
+        let separate_bytes = if own_sections.is_none() { code.debug_file(path) } else { None };
+        let separate = separate_bytes.as_deref().and_then(Code::parse);
         let mut symbols = BTreeMap::from_iter(code.function_symbols());
         symbols.extend(separate.iter().flat_map(Code::function_symbols));
-        let shared_bytes =
-            separate.as_ref().map_or_else(|| code.shared_debug_file(path), |it| it.shared_debug_file(path));
+        let shared_bytes = match &separate {
+            Some(separate) => separate.shared_debug_file(path),
+            None => code.shared_debug_file(path),
+        };
         let shared = shared_bytes.as_deref().and_then(Code::parse).map(|code| code.debug_sections());
         let sections = own_sections.or_else(|| separate.as_ref()?.line_sections());
         if let Some(mut dwarf) = sections.as_ref().map(borrowed) {
-            shared.iter().for_each(|shared| dwarf.set_sup(borrowed(shared)));
+            if let Some(shared) = &shared {
+                dwarf.set_sup(borrowed(shared));
+            }
             let dwarf = Arc::new(dwarf);
             if let Ok(context) = addr2line::Context::from_arc_dwarf(Arc::clone(&dwarf)) {
                 let declarations = Declarations::new(&dwarf);
@@ -119,7 +129,9 @@ impl Description {
 
     fn add_symbols(&mut self, code: &Code<'_>, symbols: &BTreeMap<Address, &str>) {
         let mut counts = BTreeMap::<&str, u32>::new();
-        symbols.values().for_each(|symbol| *counts.entry(symbol).or_default() += 1);
+        for symbol in symbols.values() {
+            *counts.entry(symbol).or_default() += 1;
+        }
         for range in code.native_functions() {
             let symbol = symbols.get(&range.start).copied().unwrap_or_default();
             let name = demangle(without_suffix(symbol));
@@ -133,11 +145,11 @@ impl Description {
             } else {
                 Identity::Name(signature(without_suffix(symbol)))
             };
-            let function = self.function("", identity, &name, 0, range.end - range.start);
+            let function = self.count_function(NO_FILE, identity, &name, NO_LINE, range.end - range.start);
             let blocks = code.blocks_in(&range);
             self.note_if_undivided(code, &range, &blocks, &name);
             for block in blocks {
-                self.add_block(code, &block, vec![(function, 0)]);
+                self.add_block(code, &block, vec![(function, NO_LINE)]);
             }
         }
     }
@@ -151,7 +163,8 @@ impl Description {
                 let lines = self.lines_of(block, &name, debug);
                 self.add_block(code, block, lines);
             }
-            if count_before < self.code.blocks.len() {
+            let has_own_blocks = count_before < self.code.blocks.len();
+            if has_own_blocks {
                 self.note_if_undivided(code, &range, &blocks, &name);
             } else if !name.is_empty() && !is_standard_name(&name) {
                 match debug.outermost_file(range.start) {
@@ -179,9 +192,10 @@ impl Description {
             let mut frames = std::iter::from_fn(|| frames.next().ok()?).peekable();
             while let Some(frame) = frames.next() {
                 let place = frame.location.and_then(|place| place.file.zip(place.line));
-                let Some((file, line)) = place.filter(|(file, _)| self.dependencies.counts_file(file)) else {
+                let Some((file, line)) = place else { continue };
+                if !self.dependencies.counts_file(file) {
                     continue;
-                };
+                }
                 let raw = frame.function.as_ref().and_then(|function| function.raw_name().ok());
                 let raw = raw.as_deref().unwrap_or(outer_name);
                 let [name, signature] =
@@ -190,16 +204,18 @@ impl Description {
                     let unit = context.find_dwarf_and_unit(part.start).skip_all_loads()?;
                     declarations.of(frame.dw_die_offset?.to_debug_info_offset(&unit.header)?)
                 };
-                // Only a mangled C++ name has parameters, and it is unique in its file.
-                let identity = match (name == signature).then(declaration).flatten() {
+                // A C++ signature with parameters is unique in its file. Any other name needs its declaration.
+                let has_parameters = name != signature;
+                let declaration = if has_parameters { None } else { declaration() };
+                let identity = match declaration {
                     Some(declaration) => Identity::Declared(name.clone(), declaration),
                     None => Identity::Name(signature.clone()),
                 };
-                let number = self.function(file, identity, name, line, part.end.saturating_sub(part.start));
-                // GCC omits the scope from the name of a local function, but the symbol includes it.
-                if frames.peek().is_none()
-                    && outer_name.strip_suffix(raw).is_some_and(|scope| scope.ends_with("::"))
-                {
+                let number =
+                    self.count_function(file, identity, name, line, part.end.saturating_sub(part.start));
+                // Prefer the symbol's name if it adds a scope, which GCC omits from the name of a local function.
+                let is_outermost = frames.peek().is_none();
+                if is_outermost && outer_name.strip_suffix(raw).is_some_and(|scope| scope.ends_with("::")) {
                     outer_name.clone_into(&mut self.code.functions[number as usize].name);
                 }
                 lines.push((number, line));
@@ -215,7 +231,7 @@ impl Description {
             let Some(first) = function.rows().find(|row| row.call.is_none()) else { continue };
             let name = function.name().unwrap_or_default();
             let line = function.start_line().unwrap_or(first.line);
-            self.function(first.file, Identity::FirstLine(line), name, line, 0);
+            self.count_function(first.file, Identity::FirstLine(line), name, line, 0);
             start_lines.insert(name, line);
         }
         for own in functions {
@@ -244,11 +260,11 @@ impl Description {
         for innermost in rows_from(block.start).take_while(|row| row.range.start < block.end) {
             let bytes = innermost.range.end.min(block.end) - innermost.range.start.max(block.start);
             let callers = std::iter::successors(Some(innermost), |row| {
-                rows_from(own.calls.get(&row.call?)?.0.caller).next()
+                rows_from(own.calls.get(&row.call?)?.call.caller).next()
             });
             for row in callers.take(own.calls.len() + 1) {
                 let (name, start_line) = match row.call.map(|number| own.calls.get(&number)) {
-                    Some(Some((call, true))) => (call.name, call.start_line),
+                    Some(Some(ClassifiedCall { call, is_own: true })) => (call.name, call.start_line),
                     None if own.is_own && Some(row.file) == own_file => {
                         (own.function.name().unwrap_or_default(), own.function.start_line())
                     }
@@ -259,7 +275,8 @@ impl Description {
                 let start_line = start_line.or_else(|| start_lines.get(name).copied());
                 let identity =
                     start_line.map_or_else(|| Identity::Name(name.to_owned()), Identity::FirstLine);
-                let number = self.function(row.file, identity, name, start_line.unwrap_or(row.line), bytes);
+                let number =
+                    self.count_function(row.file, identity, name, start_line.unwrap_or(row.line), bytes);
                 lines.push((number, row.line));
             }
         }
@@ -267,7 +284,7 @@ impl Description {
     }
 
     /// Adds `bytes` to the size of a function, which is registered first if it is new. Returns the function's number.
-    fn function(&mut self, file: &str, identity: Identity, name: &str, line: u32, bytes: u64) -> u32 {
+    fn count_function(&mut self, file: &str, identity: Identity, name: &str, line: u32, bytes: u64) -> u32 {
         let functions = &mut self.code.functions;
         let number = *self.numbers.entry((file.to_owned(), identity)).or_insert_with(|| {
             functions.push(Function { name: name.to_owned(), file: file.to_owned(), line, bytes: 0 });
@@ -295,7 +312,9 @@ impl Description {
     fn add_block(&mut self, code: &Code<'_>, block: &Range<Address>, mut lines: Vec<(u32, u32)>) {
         lines.sort_unstable();
         lines.dedup();
-        if let Some(offset) = code.block_offset(block).filter(|_| !lines.is_empty()) {
+        if let Some(offset) = code.block_offset(block)
+            && !lines.is_empty()
+        {
             self.code.blocks.push(BlockCode(offset, (block.end - block.start) as u32, lines));
         }
     }

@@ -26,7 +26,9 @@ impl<'a> Code<'a> {
         let symbols = symbols.filter(|symbols| symbols.len() <= symbols_max).into_iter().flatten();
         let named = symbols.filter(|symbol| symbol.st_symtype() == STT_FUNC);
         let mut all = Vec::from_iter(named.map(|one| one.st_value..one.st_value.saturating_add(one.st_size)));
-        if let Some((frames, bases, _)) = self.frames().filter(|_| reads_frames) {
+        if let Some((frames, bases, _)) = self.frames()
+            && reads_frames
+        {
             let mut entries = frames.entries(&bases);
             while let Ok(Some(entry)) = entries.next() {
                 if let CieOrFde::Fde(partial) = entry {
@@ -58,7 +60,7 @@ impl<'a> Code<'a> {
         let found = sources.into_iter().flat_map(|source| {
             let before = move |end: Address| source(end.checked_sub(1)?).filter(|found| found.start < end);
             std::iter::successors(before(part.end), move |next| {
-                before(Some(next.start).filter(|start| part.start < *start)?)
+                if part.start < next.start { before(next.start) } else { None }
             })
         });
         found.filter(|function| !function.is_empty() && part.start < function.end).collect()
@@ -73,16 +75,19 @@ impl<'a> Code<'a> {
     pub(crate) fn imports(&self) -> impl Iterator<Item = (Address, &'a str)> {
         let symbols = self.file.dynamic_symbol_table().ok().flatten();
         let tables = [".rela.plt", ".rela.dyn"].into_iter().filter_map(|name| self.section(name));
-        // A table begins with its relative entries, of which there can be millions.
+        // Read a table backwards and stop at its relative entries, which come first and can number millions.
         let entries = tables.flat_map(|(_, bytes)| {
-            let entries = bytes.rchunks_exact(24).map(bytemuck::pod_read_unaligned::<[u64; 3]>);
+            let entries =
+                bytes.rchunks_exact(size_of::<[u64; 3]>()).map(bytemuck::pod_read_unaligned::<[u64; 3]>);
             entries.take_while(|[_, kind, _]| *kind as u32 != R_X86_64_RELATIVE)
         });
         let imports =
             entries.filter(|[_, kind, _]| [R_X86_64_GLOB_DAT, R_X86_64_JUMP_SLOT].contains(&(*kind as u32)));
         imports.filter_map(move |[word, kind, _]| {
             let (symbols, names) = symbols.as_ref()?;
-            Some((word, names.get(symbols.get((kind >> 32) as usize).ok()?.st_name as usize).ok()?))
+            // The upper half of that word is the index of the symbol.
+            let symbol = symbols.get((kind >> 32) as usize).ok()?;
+            Some((word, names.get(symbol.st_name as usize).ok()?))
         })
     }
 }

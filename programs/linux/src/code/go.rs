@@ -13,6 +13,13 @@ const GO_1_20: u8 = 0xf1;
 /// The remaining bytes of the table's first word, on x86-64.
 const SIGNATURE: [u8; 7] = [0xff, 0xff, 0xff, 0, 0, 1, 8];
 
+// Indexes of the 64-bit words in a table's header.
+const FUNCTION_COUNT_WORD: usize = 1;
+/// This word exists since Go 1.18. The offsets of the table's parts follow it, or take its place in Go 1.16.
+const BASE_WORD: usize = 3;
+/// The word of `moduledata` that holds the base address since Go 1.26.
+const MODULE_BASE_WORD: usize = 22;
+
 // Indexes of the 32-bit fields in a function's record.
 const NAME: usize = 0;
 const FILES: usize = 4;
@@ -90,22 +97,27 @@ impl<'a> GoTable<'a> {
         let (address, section) = names.into_iter().find_map(|name| code.section(name))?;
         let start = memchr::memmem::find(section, &SIGNATURE)?.checked_sub(1)?;
         let bytes = &section[start..];
-        let (base, first) = match (bytes[0], number(bytes, 8, 3)?) {
-            (GO_1_16, _) => (0, 3),
+        let version = bytes[0];
+        let base = match (version, u64_at(bytes, BASE_WORD)?) {
+            (GO_1_16, _) => 0,
             // Since Go 1.26, only `moduledata` contains the base.
-            (GO_1_20, 0) => (number(code.section(".go.module")?.1, 8, 22).filter(|base| *base != 0)?, 4),
-            (GO_1_18 | GO_1_20, base @ 1..) => (base, 4),
+            (GO_1_20, 0) => {
+                let (_, module) = code.section(".go.module")?;
+                u64_at(module, MODULE_BASE_WORD).filter(|base| *base != 0)?
+            }
+            (GO_1_18 | GO_1_20, base @ 1..) => base,
             _ => return None,
         };
-        let part = |index: usize| bytes.get(number(bytes, 8, first + index)? as usize..);
+        let first_part_word = if version == GO_1_16 { BASE_WORD } else { BASE_WORD + 1 };
+        let part = |index: usize| bytes.get(u64_at(bytes, first_part_word + index)? as usize..);
         let names = part(0)?;
         let units = part(1)?;
         let files = part(2)?;
         let values = part(3)?;
         let functions = part(4)?;
-        let count = (number(bytes, 8, 1)? as usize).min(functions.len());
+        let count = (u64_at(bytes, FUNCTION_COUNT_WORD)? as usize).min(functions.len());
         let address = address + start as u64;
-        Some(Self { address, version: bytes[0], base, count, names, units, files, values, functions })
+        Some(Self { address, version, base, count, names, units, files, values, functions })
     }
 
     /// Finds the lists of inlined calls. `None` if this version of Go keeps them in an unknown place.
@@ -120,20 +132,17 @@ impl<'a> GoTable<'a> {
         let sections = [".go.module", ".noptrdata"].into_iter().filter_map(|name| code.section(name));
         let modules = sections
             .flat_map(|(_, bytes)| memchr::memmem::find_iter(bytes, &pointer).map(move |at| &bytes[at..]));
-        let addresses = modules.flat_map(|module| DATA_WORDS.filter_map(move |word| number(module, 8, word)));
+        let addresses = modules.flat_map(|module| DATA_WORDS.filter_map(move |word| u64_at(module, word)));
         let mut candidates =
             addresses.filter_map(|address| Some(FunctionData { address, bytes: code.data_from(address)? }));
-        candidates.find(|data| {
-            sample
-                .iter()
-                .all(|it| it.inlined_numbers().all(|number| it.inlined_call(*data, number).is_some()))
-        })
+        candidates.find(|data| sample.iter().all(|function| function.finds_all_inlined_calls(*data)))
     }
 
     /// The last function that begins at an address or before it.
     pub(super) fn function_from(&self, address: Address) -> Option<GoFunction<'_>> {
         let width = if self.version == GO_1_16 { 8 } else { 4 };
         let start = |index| self.base.checked_add(number(self.functions, width, 2 * index)?);
+        // Binary search for the first function that begins after the address.
         let mut later = 0..self.count;
         while !later.is_empty() {
             let middle = later.start.midpoint(later.end);
@@ -180,8 +189,8 @@ impl<'a> GoFunction<'a> {
     /// The source line at an address. An inlined instruction counts for the line that calls its function.
     pub(super) fn line_at(&self, address: Address) -> Option<SourceLine> {
         let before = self.inlining().take_while(|(range, _)| range.start <= address);
-        let own = before.filter(|(_, call)| *call < 0).last();
-        let address = own.map_or(address, |(range, _)| address.min(range.end.saturating_sub(1)));
+        let last_not_inlined = before.filter(|(_, call)| *call < 0).last();
+        let address = last_not_inlined.map_or(address, |(range, _)| address.min(range.end.saturating_sub(1)));
         let value = |field| self.values(field).find(|(range, _)| address < range.end)?.1.try_into().ok();
         let function = self.name()?.to_owned();
         let file = self.file(value(FILES)?)?.to_owned();
@@ -207,7 +216,10 @@ impl<'a> GoFunction<'a> {
 
     /// The line of the function's `func` keyword, which is known since Go 1.20.
     pub(super) fn start_line(&self) -> Option<u32> {
-        self.field(START_LINE).filter(|_| self.table.version == GO_1_20).map(|line| line as u32)
+        if self.table.version != GO_1_20 {
+            return None;
+        }
+        self.field(START_LINE).map(|line| line as u32)
     }
 
     /// The numbers of the inlined calls that have instructions. The result may contain duplicates.
@@ -221,24 +233,33 @@ impl<'a> GoFunction<'a> {
         let list = match self.table.version {
             // These are aligned pointers rather than offsets.
             GO_1_16 => {
-                number(self.fields, 8, first.div_ceil(2) + INLINED_CALLS)?.checked_sub(data.address)? as usize
+                u64_at(self.fields, first.div_ceil(2) + INLINED_CALLS)?.checked_sub(data.address)? as usize
             }
             _ => self.field(first + INLINED_CALLS)?,
         };
-        // The layout of an entry: its number of fields, and the index of the name. The caller follows the name.
-        let (size, name) = if self.table.version == GO_1_20 { (4, 1) } else { (5, 3) };
-        let field = |field: usize| number(data.bytes.get(list..)?, 4, index * size + field);
-        let name_offset = field(name)? as usize;
-        let follows_name = self.table.names.get(name_offset.checked_sub(1)?) == Some(&0);
-        Some(InlinedCall {
-            name: text(self.table.names, name_offset).filter(|_| follows_name)?,
-            start_line: field(name + 2).filter(|_| self.table.version == GO_1_20).map(|line| line as u32),
-            caller: Some(self.range.start + field(name + 1)?).filter(|caller| self.range.contains(caller))?,
-        })
+        let has_start_line = self.table.version == GO_1_20;
+        let fields_per_entry = if has_start_line { 4 } else { 5 };
+        let name_field = if has_start_line { 1 } else { 3 };
+        let caller_field = name_field + 1;
+        let start_line_field = name_field + 2;
+        let field = |field: usize| u32_at(data.bytes.get(list..)?, index * fields_per_entry + field);
+        let name_offset = field(name_field)? as usize;
+        // A valid name begins right after the null byte that ends another.
+        if self.table.names.get(name_offset.checked_sub(1)?) != Some(&0) {
+            return None;
+        }
+        let name = text(self.table.names, name_offset)?;
+        let start_line = if has_start_line { field(start_line_field).map(|line| line as u32) } else { None };
+        let caller = self.range.start + field(caller_field)?;
+        self.range.contains(&caller).then_some(InlinedCall { name, start_line, caller })
+    }
+
+    fn finds_all_inlined_calls(&self, data: FunctionData<'_>) -> bool {
+        self.inlined_numbers().all(|number| self.inlined_call(data, number).is_some())
     }
 
     fn file(&self, number_in_unit: u32) -> Option<&'a str> {
-        let offset = number(self.table.units, 4, self.field(UNIT)? + number_in_unit as usize)?;
+        let offset = u32_at(self.table.units, self.field(UNIT)? + number_in_unit as usize)?;
         text(self.table.files, offset as usize)
     }
 
@@ -253,7 +274,7 @@ impl<'a> GoFunction<'a> {
     }
 
     fn field(&self, index: usize) -> Option<usize> {
-        number(self.fields, 4, index).map(|value| value as usize)
+        u32_at(self.fields, index).map(|value| value as usize)
     }
 
     /// Decodes the table to which a field points, as address ranges with their values.
@@ -265,7 +286,11 @@ impl<'a> GoFunction<'a> {
         std::iter::from_fn(move || {
             let mut next = || gimli::leb128::read::unsigned(&mut bytes).ok();
             let start = end;
-            let change = next().filter(|change| *change != 0 || end == self.range.start)?;
+            let change = next()?;
+            // A change of 0 ends the table, except in its first entry.
+            if change == 0 && start != self.range.start {
+                return None;
+            }
             // The lowest bit is the sign.
             value = value.wrapping_add((change >> 1) as i64 ^ -((change & 1) as i64));
             end = start.checked_add(next()?)?;
@@ -289,6 +314,14 @@ pub(super) fn is_standard(function: &str) -> bool {
     // Some functions in assembly have no package.
     let package = path.split_once('/').or_else(|| path.split_once('.'));
     package.is_none_or(|(first, _)| STANDARD.split(' ').any(|name| name == first))
+}
+
+fn u32_at(bytes: &[u8], index: usize) -> Option<u64> {
+    number(bytes, size_of::<u32>(), index)
+}
+
+fn u64_at(bytes: &[u8], index: usize) -> Option<u64> {
+    number(bytes, size_of::<u64>(), index)
 }
 
 /// Reads item `index` of an array of little-endian numbers that are `width` bytes wide.

@@ -80,7 +80,10 @@ impl<'a> Code<'a> {
 
     /// The address ranges at which `function`, from the source file named `source`, is inlined into other functions.
     pub(crate) fn inlined_parts(&self, function: &str, source: &str) -> Option<Vec<Range<Address>>> {
-        self.section(".debug_line").filter(|(_, bytes)| bytes.len() <= SEARCHED_BYTES_MAX)?;
+        let (_, line_table) = self.section(".debug_line")?;
+        if SEARCHED_BYTES_MAX < line_table.len() {
+            return None;
+        }
         let context = self.debug_information()?;
         let rows = context.find_location_range(0, Address::MAX).ok()?;
         let rows =
@@ -89,6 +92,7 @@ impl<'a> Code<'a> {
             let mut frames = context.find_frames(start).skip_all_loads().ok()?;
             let mut names = std::iter::from_fn(|| frames.next().ok()??.function);
             names.find(|name| name.raw_name().is_ok_and(|name| demangle(&name) == function))?;
+            // The function is inlined here only if a further frame follows it.
             names.next().map(|_caller| start..start.saturating_add(size))
         });
         Some(parts.collect())

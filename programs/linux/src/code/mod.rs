@@ -131,7 +131,10 @@ impl<'a> Code<'a> {
         tables.into_iter().flatten().flatten().find_map(|(symbols, names)| {
             symbols.iter().filter(|symbol| symbol.st_symtype() == STT_FUNC).find_map(|symbol| {
                 let range = symbol.st_value..symbol.st_value.saturating_add(symbol.st_size);
-                range.contains(&address).then(|| Some((range, names.get(symbol.st_name as usize).ok()?)))?
+                if !range.contains(&address) {
+                    return None;
+                }
+                Some((range, names.get(symbol.st_name as usize).ok()?))
             })
         })
     }
@@ -174,7 +177,8 @@ impl<'a> Code<'a> {
         let bases = BaseAddresses::default().set_eh_frame(start);
         let Some((start, bytes)) = self.section(".eh_frame_hdr") else { return Some((frames, bases, None)) };
         let bases = bases.set_eh_frame_hdr(start);
-        let index = EhFrameHdr::new(bytes, gimli::LittleEndian).parse(&bases, 8).ok()?;
+        let index =
+            EhFrameHdr::new(bytes, gimli::LittleEndian).parse(&bases, size_of::<Address>() as u8).ok()?;
         Some((frames, bases, Some(index)))
     }
 
@@ -202,7 +206,10 @@ fn signature(name: &str) -> String {
 fn demangle_with(name: &str, cpp_options: cpp_demangle::DemangleOptions) -> String {
     let as_rust = rustc_demangle::try_demangle(name).ok().map(|name| format!("{name:#}"));
     let as_cpp = || {
-        let symbol = cpp_demangle::Symbol::new(name.strip_prefix("_Z").and(Some(name))?).ok()?;
+        if !name.starts_with("_Z") {
+            return None;
+        }
+        let symbol = cpp_demangle::Symbol::new(name).ok()?;
         symbol.demangle_with_options(&cpp_options).ok()
     };
     as_rust.or_else(as_cpp).unwrap_or_else(|| name.to_owned())

@@ -17,6 +17,8 @@ const FRAMES_TO_SEARCH: usize = 8;
 const FRAMES_TO_NAME: usize = 3;
 /// All threads pass through the same functions of these libraries, so a place in them would identify nothing.
 const STANDARD_LIBRARIES: [&str; 4] = ["/libc.so", "/libc-", "/libpthread", "/libstdc++"];
+/// Where the return address is, relative to the caller's stack pointer.
+const RETURN_ADDRESS_OFFSET: i64 = -8;
 /// The rule for code without unwind information, such as Go code and the output of a JIT compiler.
 const FRAME_POINTER: UnwindRule =
     UnwindRule { uses_rbp: true, offset: 16, saved_rbp: Some(-16), is_outermost: false };
@@ -32,9 +34,14 @@ impl Kernel {
     pub(crate) fn source_place(&self) -> String {
         let mut functions = Vec::new();
         let mut next = Some(self.thread().context.registers);
-        while let Some(registers) = next.filter(|_| functions.len() < FRAMES_TO_SEARCH) {
-            let address = registers.rip - u64::from(!functions.is_empty());
-            if let Some(line) = self.in_file(address, |code, address, _| code.line_at(address)) {
+        while let Some(registers) = next
+            && functions.len() < FRAMES_TO_SEARCH
+        {
+            // In a caller, `rip` is a return address, so step back into the call instruction.
+            let is_caller = !functions.is_empty();
+            let address = registers.rip - u64::from(is_caller);
+            if let Some(line) = self.read_mapped_file(address, |code, address, _| code.line_at(address)) {
+                // Of the functions without a source line, keep only the innermost.
                 functions.truncate(1);
                 functions.push(line.to_string());
                 break;
@@ -52,17 +59,21 @@ impl Kernel {
     pub(crate) fn code_place(&self) -> Option<CodePlace> {
         let first = self.thread().context.registers;
         let frames = std::iter::successors(Some((first, first.rip)), |(registers, address)| {
-            let rule = self.in_file(*address, |code, address, _| code.unwind_rule(address))?;
+            let rule = self.read_mapped_file(*address, |code, address, _| code.unwind_rule(address))?;
             // A stall while a lock is released matters only once it is free, so it belongs after that call. In glibc,
             // `pthread_mutex_unlock` jumps to a function without a name.
-            let name = self.in_file(*address, |code, address, _| code.name_at(address));
-            let is_after = name.is_none_or(|name| name.contains("unlock"));
-            self.caller(registers, &rule).map(|caller| (caller, caller.rip - u64::from(!is_after)))
+            let name = self.read_mapped_file(*address, |code, address, _| code.name_at(address));
+            let may_unlock = name.is_none_or(|name| name.contains("unlock"));
+            let caller = self.caller(registers, &rule)?;
+            let address_in_caller = if may_unlock { caller.rip } else { caller.rip - 1 };
+            Some((caller, address_in_caller))
         });
         let mut places = frames
             .take(FRAMES_TO_SEARCH)
             .filter_map(|(_, address)| {
-                self.in_file(address, |code, address, path| is_own(path).then(|| code.place_at(address))?)
+                self.read_mapped_file(address, |code, address, path| {
+                    if is_outside_standard_libraries(path) { code.place_at(address) } else { None }
+                })
             })
             .peekable();
         let innermost = places.peek().cloned();
@@ -88,9 +99,11 @@ impl Kernel {
         let part = if self.handled_fault().is_some() { parts.next_back() } else { parts.next() };
         let mut frames = Vec::new();
         for address in part.unwrap_or_default() {
-            let name =
-                self.in_file(address, |code, address, path| is_own(path).then(|| code.name_at(address)));
+            let name = self.read_mapped_file(address, |code, address, path| {
+                is_outside_standard_libraries(path).then(|| code.name_at(address))
+            });
             let lines = self.source_lines(address);
+            // Skip a frame that is in a standard library, or in no file at all.
             let Some(name) = name else { continue };
             if lines.is_empty() {
                 frames.push(Frame { function: name.unwrap_or_else(|| self.look_up(address).0), line: None });
@@ -115,7 +128,7 @@ impl Kernel {
                 next = Some((interrupted, false));
                 continue;
             }
-            // A call can be the last instruction of its function.
+            // Step back into the call, because a return address may already lie in the next function.
             let address = registers.rip - u64::from(is_after_call);
             part.push(address);
             let rule = self.look_up(address).1.unwrap_or(FRAME_POINTER);
@@ -126,7 +139,7 @@ impl Kernel {
     }
 
     fn source_lines(&self, address: Address) -> Vec<SourceLine> {
-        self.in_file(address, |code, address, _| code.lines_at(address)).unwrap_or_default()
+        self.read_mapped_file(address, |code, address, _| code.lines_at(address)).unwrap_or_default()
     }
 
     /// Unwinds one frame. Only `rip`, `rsp` and `rbp` of the result are valid for the caller.
@@ -134,7 +147,7 @@ impl Kernel {
         let base = if rule.uses_rbp { registers.rbp } else { registers.rsp };
         let rsp = base.wrapping_add_signed(rule.offset);
         let word = |offset| self.memory.peek::<u64>(rsp.wrapping_add_signed(offset)).ok();
-        let rip = word(-8)?;
+        let rip = word(RETURN_ADDRESS_OFFSET)?;
         let rbp = rule.saved_rbp.map_or(Some(registers.rbp), word)?;
         let is_code =
             self.memory.mapping_at(rip).is_some_and(|(_, mapping)| mapping.protection & libc::PROT_EXEC != 0);
@@ -144,7 +157,7 @@ impl Kernel {
     /// Describes a code address and finds its unwind rule. If the function has no name, the text still contains the
     /// file and offset that `addr2line` needs.
     fn look_up(&self, address: Address) -> (String, Option<UnwindRule>) {
-        let in_file = self.in_file(address, |code, address, path| {
+        let found = self.read_mapped_file(address, |code, address, path| {
             let file = String::from_utf8_lossy(path.rsplit(|byte| *byte == b'/').next()?);
             let text = match code.name_at(address) {
                 Some(name) => format!("{name} ({file}+{address:#x})"),
@@ -152,7 +165,7 @@ impl Kernel {
             };
             Some((text, code.unwind_rule(address)))
         });
-        in_file.unwrap_or_else(|| {
+        found.unwrap_or_else(|| {
             // After a call through a bad pointer, the return address is on top of the stack.
             let after_call = UnwindRule { uses_rbp: false, offset: 8, saved_rbp: None, is_outermost: false };
             (format!("{address:#x}"), self.memory.mapping_at(address).is_none().then_some(after_call))
@@ -160,7 +173,7 @@ impl Kernel {
     }
 
     /// Calls `read` with the file that is mapped at an address, the address within that file, and the file's path.
-    fn in_file<T>(
+    fn read_mapped_file<T>(
         &self,
         address: Address,
         read: impl Fn(&Code<'_>, Address, &[u8]) -> Option<T>,
@@ -173,6 +186,6 @@ impl Kernel {
     }
 }
 
-fn is_own(path: &[u8]) -> bool {
+fn is_outside_standard_libraries(path: &[u8]) -> bool {
     !STANDARD_LIBRARIES.iter().any(|name| String::from_utf8_lossy(path).contains(name))
 }
