@@ -26,7 +26,7 @@ pub(super) struct Attempt {
     /// The time at which the attempt times out.
     pub(super) deadline: u64,
     /// How many data packets the host had sent when the attempt began.
-    sends: u64,
+    sends_at_start: u64,
 }
 
 /// The fields of a workload's operation that the driver needs. It passes the other fields on unchanged.
@@ -59,7 +59,13 @@ impl Attempt {
         };
         let wait_ms = if let Origin::Workload(command) = &origin { command.wait_ms } else { 0 };
         let wait_ends = kernel.clock.now() + u64::from(wait_ms) * 1_000_000;
-        Self { request, origin, wait_ends, deadline: wait_ends + timeout, sends: kernel.output.sends() }
+        Self {
+            request,
+            origin,
+            wait_ends,
+            deadline: wait_ends + timeout,
+            sends_at_start: kernel.output.sends(),
+        }
     }
 
     /// The operation's type, or `None` if the system file has no workloads.
@@ -95,28 +101,37 @@ impl Attempt {
 
     /// Describes the operation for the request that performs it. `keys` is that request's entry in the system file.
     pub(super) fn question(&self, keys: &requests::Request) -> Question {
-        let expected = match (self.operation().map(|it| it.row().answer), &self.origin, self.kind()) {
-            (_, Origin::User, _) if keys.equals.is_some() => Expected::Done,
-            (_, Origin::User, kind) if kind == "read" || keys.missing.is_some() => Expected::OptionalValue,
-            (_, Origin::User, _) | (Some(AnswerKind::Lists | AnswerKind::Position), ..) => Expected::Value,
-            (.., "cas") | (Some(AnswerKind::Accepted), ..) => Expected::Swapped,
-            (Some(AnswerKind::Grant), ..) => Expected::Grant,
-            (.., "delete") | (Some(_), _, "release") => Expected::Deleted,
-            (.., "read") | (Some(AnswerKind::Value | AnswerKind::Sum | AnswerKind::OptionalPosition), ..) => {
-                Expected::OptionalValue
-            }
-            _ => Expected::Done,
+        let expected = match self.origin {
+            Origin::User if keys.equals.is_some() => Expected::Done,
+            Origin::User if self.kind() == "read" || keys.missing.is_some() => Expected::OptionalValue,
+            Origin::User => Expected::Value,
+            Origin::Workload(_) | Origin::Register => self.expected_of_known_operation(),
         };
         let Request { to, client, sequence, .. } = self.request;
         let mut variables =
             BTreeMap::from_iter(self.fields().map(|(name, value)| (name.to_uppercase(), value)));
         variables.extend([("CLIENT".into(), client.into()), ("SEQUENCE".into(), sequence.into())]);
-        // Redis treats a wait of 0 as unlimited.
+        // Wait at least 1 ms, because Redis treats a wait of 0 as unlimited.
         if let Some(wait) = variables.get("WAIT_MS").and_then(Value::as_u64).map(|wait| wait.max(1)) {
             variables.insert("WAIT_SECONDS".into(), format!("{}.{:03}", wait / 1_000, wait % 1_000).into());
         }
         let accesses = self.accesses().unwrap_or_default().to_vec();
         Question { node: to, expected, only_reads: self.only_reads(), variables, accesses }
+    }
+
+    /// The kind of answer that an operation of a workload or of a register has.
+    fn expected_of_known_operation(&self) -> Expected {
+        let workload_answer = self.operation().map(|operation| operation.row().answer);
+        match (workload_answer, self.kind()) {
+            (Some(AnswerKind::Lists | AnswerKind::Position), _) => Expected::Value,
+            (_, "cas") | (Some(AnswerKind::Accepted), _) => Expected::Swapped,
+            (Some(AnswerKind::Grant), _) => Expected::Grant,
+            (_, "delete") | (Some(_), "release") => Expected::Deleted,
+            (_, "read") | (Some(AnswerKind::Value | AnswerKind::Sum | AnswerKind::OptionalPosition), _) => {
+                Expected::OptionalValue
+            }
+            _ => Expected::Done,
+        }
     }
 
     /// Replies to the simulator with the outcome of a finished request.
@@ -174,7 +189,8 @@ impl Attempt {
             exit.map_or_else(|| "no answer within `client_timeout`".to_owned(), |exit| exit.to_string());
         kernel.output.print(format!("{} has failed: {how}\n", self.name()).as_bytes());
         // The operation had no effect if no data left the host, and no process remains that could still send it.
-        let was_never_sent = kernel.output.sends() == self.sends && is_alone && !job.has_processes(kernel);
+        let was_never_sent =
+            kernel.output.sends() == self.sends_at_start && is_alone && !job.has_processes(kernel);
         self.end_without_answer(kernel, was_never_sent || matches!(exit, Some(Exit::Code(REFUSED))));
     }
 
@@ -187,6 +203,13 @@ impl Attempt {
         }
     }
 
+    /// Reports that the operation was never begun.
+    pub(super) fn refuse(&self, kernel: &mut Kernel) {
+        let is_refused = true;
+        self.end_without_answer(kernel, is_refused);
+    }
+
+    /// Reports a refusal if the operation can't have had an effect, and an unknown outcome otherwise.
     pub(super) fn end_without_answer(&self, kernel: &mut Kernel, is_refused: bool) {
         let has_no_effect = is_refused || self.only_reads();
         self.reply(kernel, if has_no_effect { json!({"refused": true}) } else { json!({"unknown": true}) });

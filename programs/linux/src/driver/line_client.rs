@@ -76,7 +76,7 @@ impl LineClient {
 
     pub(super) fn enqueue(&mut self, kernel: &mut Kernel, request: Request) {
         if let Some(older) = self.waiting.replace(request) {
-            Attempt::new(kernel, older, &self.commands, 0).end_without_answer(kernel, true);
+            Attempt::new(kernel, older, &self.commands, 0).refuse(kernel);
         }
     }
 
@@ -86,7 +86,7 @@ impl LineClient {
             program.unread.extend(program.stdout.take(kernel));
             while let Some(length) = memchr::memchr(b'\n', &program.unread) {
                 let line = Vec::from_iter(program.unread.drain(..=length));
-                self.take_line(kernel, &line);
+                self.handle_line(kernel, &line);
             }
             let exit = program.job.exit(kernel);
             let is_overdue =
@@ -95,13 +95,18 @@ impl LineClient {
                 self.program = Some(program);
             } else {
                 if let Some(attempt) = self.current.take() {
-                    attempt.fail(kernel, &self.shell, &mut program.job, true);
+                    let is_alone = true;
+                    attempt.fail(kernel, &self.shell, &mut program.job, is_alone);
                 }
                 program.job.signal(kernel, libc::SIGKILL);
-                self.receipts.values_mut().for_each(|is_kept| *is_kept = false);
+                for is_taker_running in self.receipts.values_mut() {
+                    *is_taker_running = false;
+                }
             }
         }
-        if let Some(request) = self.waiting.take_if(|_| self.current.is_none()) {
+        if self.current.is_none()
+            && let Some(request) = self.waiting.take()
+        {
             self.begin(kernel, request);
         }
         self.current.as_ref().map(|attempt| attempt.deadline)
@@ -115,8 +120,9 @@ impl LineClient {
             Some(OperationType::Receive) if !has_subscribed => return attempt.answer_ended(kernel),
             Some(OperationType::Confirm) => {
                 let receipt = self.receipts.remove(&as_text(attempt.request.command["value"].clone()));
-                if !receipt.unwrap_or(has_taken) {
-                    return attempt.end_without_answer(kernel, true);
+                let program_may_know_message = receipt.unwrap_or(has_taken);
+                if !program_may_know_message {
+                    return attempt.refuse(kernel);
                 }
             }
             _ => {}
@@ -134,18 +140,20 @@ impl LineClient {
         program.has_subscribed |= attempt.operation() == Some(OperationType::Subscribe);
         program.has_taken |= attempt.operation() == Some(OperationType::Take);
         let mut line = json!({"id": to, "ip": self.shell.address(to), "sequence": sequence});
-        attempt.fields().for_each(|(name, value)| line[name] = value);
+        for (name, value) in attempt.fields() {
+            line[name] = value;
+        }
         program.stdin.write(kernel, format!("{line}\n").as_bytes());
         self.current = Some(attempt);
     }
 
-    fn take_line(&mut self, kernel: &mut Kernel, text: &[u8]) {
-        // Many libraries log to stdout.
+    fn handle_line(&mut self, kernel: &mut Kernel, text: &[u8]) {
+        // Treat anything but a JSON object as a log line, because many libraries log to stdout.
         if !text.trim_ascii_start().starts_with(b"{") {
             return kernel.output.print(text);
         }
         let result = serde_json::from_slice(text).map_err(|error| error.to_string());
-        if let Err(mistake) = result.and_then(|line| self.take_outcome(kernel, line)) {
+        if let Err(mistake) = result.and_then(|line| self.handle_outcome(kernel, line)) {
             let text = String::from_utf8_lossy(text.trim_ascii());
             kernel.output.end(Ending::Error(format!(
                 "the `client` has printed {text}, which is not valid: {mistake}"
@@ -153,8 +161,9 @@ impl LineClient {
         }
     }
 
-    fn take_outcome(&mut self, kernel: &mut Kernel, line: Line) -> Result<(), String> {
-        if [line.answer.is_some(), line.refused, line.unknown].iter().filter(|is_set| **is_set).count() != 1 {
+    fn handle_outcome(&mut self, kernel: &mut Kernel, line: Line) -> Result<(), String> {
+        let outcomes = [line.answer.is_some(), line.refused, line.unknown];
+        if outcomes.iter().filter(|is_set| **is_set).count() != 1 {
             return Err(r#"a line has one of "answer", "refused":true and "unknown":true"#.into());
         }
         if !line.assertions.iter().all(|assertion| is_name(&assertion.name)) {

@@ -46,8 +46,8 @@ use user_command::UserCommand;
 
 #[derive(Default)]
 pub(crate) struct Driver {
-    /// `None` before the start, and while [`Self::act`] has taken it out.
-    user: Cell<Option<User>>,
+    /// `None` before the start, and while [`Self::with_activity`] has taken it out.
+    activity: Cell<Option<Activity>>,
     forbidden_lines: RefCell<ForbiddenLines>,
     /// `None` on hosts that aren't nodes.
     new_lines: RefCell<Option<NewLines>>,
@@ -56,7 +56,7 @@ pub(crate) struct Driver {
 }
 
 /// What the driver runs on this host.
-enum User {
+enum Activity {
     Node(Box<Node>),
     Operations(Box<Operations>),
     LineClient(Box<LineClient>),
@@ -75,41 +75,58 @@ impl Driver {
         script: Option<String>,
     ) {
         let shell = Shell::new(kernel, start, &commands);
-        let setting = |name: &str| start.settings[name].as_u64().unwrap_or(0) * 1_000;
+        let nanoseconds_of = |name: &str| start.settings[name].as_u64().unwrap_or(0) * 1_000;
         let client_timeout = commands.client_timeout.map(|microseconds| microseconds * 1_000);
-        let timeout = client_timeout.unwrap_or(SECOND.max(2 * setting("election_timeout_max")));
-        let user = match (start.node, &commands.client) {
+        let timeout = client_timeout.unwrap_or(SECOND.max(2 * nanoseconds_of("election_timeout_max")));
+        let activity = match (start.node, &commands.client) {
             _ if let Some(script) = &script => {
-                User::Command(Box::new(UserCommand::start(kernel, &shell, script)))
+                Activity::Command(Box::new(UserCommand::start(kernel, &shell, script)))
             }
+            // Nodes have the numbers below the operator's, and clients those above it.
             (..OPERATOR, _) => {
                 self.forbidden_lines.replace(ForbiddenLines::new(&commands));
                 self.new_lines.replace(Some(NewLines::default()));
-                let watches =
-                    watches::Watches::new(&commands, start.node, setting("election_timeout_min"), timeout);
-                User::Node(Box::new(Node::start(kernel, start, commands, shell, watches)))
+                let watches = watches::Watches::new(
+                    &commands,
+                    start.node,
+                    nanoseconds_of("election_timeout_min"),
+                    timeout,
+                );
+                Activity::Node(Box::new(Node::start(kernel, start, commands, shell, watches)))
             }
-            (OPERATOR, _) => User::Operator(Box::new(Operator::new(commands, shell, timeout))),
-            (_, Some(_)) => User::LineClient(Box::new(LineClient::new(commands, shell, timeout))),
-            (_, None) => User::Operations(Box::new(Operations::new(commands, shell, timeout))),
+            (OPERATOR, _) => Activity::Operator(Box::new(Operator::new(commands, shell, timeout))),
+            (_, Some(_)) => Activity::LineClient(Box::new(LineClient::new(commands, shell, timeout))),
+            (_, None) => Activity::Operations(Box::new(Operations::new(commands, shell, timeout))),
         };
-        self.user.set(Some(user));
+        self.activity.set(Some(activity));
     }
 
     /// Discards all state from the previous start.
     pub(crate) fn reset(&self) {
-        let Self { user, forbidden_lines, new_lines, excerpts, sdk_messages } = self;
-        drop((user.take(), forbidden_lines.take(), new_lines.take(), excerpts.take(), sdk_messages.take()));
+        let Self { activity, forbidden_lines, new_lines, excerpts, sdk_messages } = self;
+        activity.take();
+        forbidden_lines.take();
+        new_lines.take();
+        excerpts.take();
+        sdk_messages.take();
     }
 
-    /// Calls `action` with the host's user. Returns `None` if the host has ended.
-    fn act<T>(&self, kernel: &mut Kernel, action: impl FnOnce(&mut User, &mut Kernel) -> T) -> Option<T> {
+    fn is_node(&self) -> bool {
+        self.new_lines.borrow().is_some()
+    }
+
+    /// Calls `action` with the host's activity. Returns `None` if the host has ended.
+    fn with_activity<T>(
+        &self,
+        kernel: &mut Kernel,
+        action: impl FnOnce(&mut Activity, &mut Kernel) -> T,
+    ) -> Option<T> {
         if kernel.output.has_ended() {
             return None;
         }
-        let mut user = self.user.take()?;
-        let result = action(&mut user, kernel);
-        self.user.set(Some(user));
+        let mut activity = self.activity.take()?;
+        let result = action(&mut activity, kernel);
+        self.activity.set(Some(activity));
         Some(result)
     }
 }
@@ -117,12 +134,12 @@ impl Driver {
 impl Hooks for Driver {
     fn advance(&self, kernel: &mut Kernel) -> Option<u64> {
         self.forbidden_lines.borrow_mut().check_open_lines(kernel);
-        let deadline = self.act(kernel, |user, kernel| match user {
-            User::Node(node) => node.advance(kernel),
-            User::Operations(operations) => operations.advance(kernel),
-            User::LineClient(client) => client.advance(kernel),
-            User::Operator(operator) => operator.advance(kernel),
-            User::Command(command) => {
+        let deadline = self.with_activity(kernel, |activity, kernel| match activity {
+            Activity::Node(node) => node.advance(kernel),
+            Activity::Operations(operations) => operations.advance(kernel),
+            Activity::LineClient(client) => client.advance(kernel),
+            Activity::Operator(operator) => operator.advance(kernel),
+            Activity::Command(command) => {
                 command.advance(kernel);
                 None
             }
@@ -131,33 +148,33 @@ impl Hooks for Driver {
     }
 
     fn on_request(&self, kernel: &mut Kernel, request: Request) {
-        self.act(kernel, |user, kernel| match user {
-            User::Operations(operations) => operations.perform(kernel, request),
-            User::LineClient(client) => client.enqueue(kernel, request),
-            User::Node(_) | User::Operator(_) | User::Command(_) => {
+        self.with_activity(kernel, |activity, kernel| match activity {
+            Activity::Operations(operations) => operations.perform(kernel, request),
+            Activity::LineClient(client) => client.enqueue(kernel, request),
+            Activity::Node(_) | Activity::Operator(_) | Activity::Command(_) => {
                 unreachable!("only a client gets requests")
             }
         });
     }
 
     fn on_order(&self, kernel: &mut Kernel, order: HostEvent) {
-        self.act(kernel, |user, kernel| match (user, order) {
-            (User::Node(node), HostEvent::Terminate) => node.terminate(kernel),
-            (User::Node(node), HostEvent::Test { order }) => node.take_test_order(kernel, order),
-            (User::Node(node), HostEvent::PollLeaderRarely) => node.watches.poll_leader_rarely(),
-            (User::Node(node), HostEvent::PollLeader) => node.watches.poll_leader(kernel),
-            (User::Operator(operator), HostEvent::Operate { command, to }) => {
+        self.with_activity(kernel, |activity, kernel| match (activity, order) {
+            (Activity::Node(node), HostEvent::Terminate) => node.terminate(kernel),
+            (Activity::Node(node), HostEvent::Test { order }) => node.take_test_order(kernel, order),
+            (Activity::Node(node), HostEvent::PollLeaderRarely) => node.watches.poll_leader_rarely(),
+            (Activity::Node(node), HostEvent::PollLeader) => node.watches.poll_leader(kernel),
+            (Activity::Operator(operator), HostEvent::Operate { command, to }) => {
                 operator.operate(kernel, &command, to.number())
             }
-            (User::Operator(operator), HostEvent::ChangeMembers { id, step, node, to, members }) => {
+            (Activity::Operator(operator), HostEvent::ChangeMembers { id, step, node, to, members }) => {
                 let change = MemberChange { id, step, node: node.number(), to: to.number(), members };
                 operator.change_members(kernel, change);
             }
-            (User::Operator(operator), HostEvent::AfterFaults { to }) => {
+            (Activity::Operator(operator), HostEvent::AfterFaults { to }) => {
                 operator.after_faults(kernel, to.number())
             }
             (
-                User::Command(_),
+                Activity::Command(_),
                 HostEvent::Terminate
                 | HostEvent::Test { .. }
                 | HostEvent::PollLeaderRarely
@@ -168,15 +185,19 @@ impl Hooks for Driver {
     }
 
     fn on_command(&self, kernel: &mut Kernel, script: &str) {
-        self.act(kernel, |user, kernel| {
-            let User::Node(node) = user else { unreachable!("only a node gets a command, and only one") };
-            *user = User::Command(Box::new(UserCommand::start(kernel, &node.shell, script)));
+        self.with_activity(kernel, |activity, kernel| {
+            let Activity::Node(node) = activity else {
+                unreachable!("only a node gets a command, and only one")
+            };
+            *activity = Activity::Command(Box::new(UserCommand::start(kernel, &node.shell, script)));
         });
     }
 
     fn on_command_input(&self, kernel: &mut Kernel, bytes: &[u8]) {
-        self.act(kernel, |user, kernel| {
-            let User::Command(command) = user else { unreachable!("the command comes before its input") };
+        self.with_activity(kernel, |activity, kernel| {
+            let Activity::Command(command) = activity else {
+                unreachable!("the command comes before its input")
+            };
             command.give_input(kernel, bytes);
         });
     }
@@ -194,7 +215,7 @@ impl Hooks for Driver {
     }
 
     fn on_stderr(&self, kernel: &mut Kernel, bytes: &[u8]) {
-        if self.new_lines.borrow().is_some() {
+        if self.is_node() {
             self.excerpts.borrow_mut().on_other_write(kernel, excerpts::ANY_STDERR, bytes, || true);
         }
     }
@@ -214,7 +235,7 @@ impl Hooks for Driver {
                 self.excerpts.borrow_mut().on_write(kernel, file, bytes);
             }
             certificates::on_logged(kernel, bytes);
-        } else if self.new_lines.borrow().is_some() {
+        } else if self.is_node() {
             // With the option `log_path`, a sanitizer writes to a file whose name ends with the id of the process.
             let pid = kernel.pid();
             let is_sanitizer_log = || path().ends_with(format!(".{pid}").as_bytes());

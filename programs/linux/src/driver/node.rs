@@ -20,6 +20,9 @@ use serde_json::json;
 /// How long a process failure is held back, in nanoseconds, in case a shell or parent passes it on and the node ends.
 const FAILURE_GRACE_PERIOD: u64 = 10_000_000;
 
+/// A shell reports death by a signal as this exit code plus the signal's number.
+const SIGNAL_CODE_BASE: i32 = 128;
+
 pub(super) struct Node {
     pub(super) shell: Shell,
     tests: TestCommands,
@@ -75,7 +78,7 @@ impl Node {
         let is_job = role.is_some_and(|role| role.service.job);
         let is_service = commands.is_application() && !is_job;
         let stays_ended =
-            role.and_then(|role| role.service.restart).is_some_and(|it| it != RestartPolicy::Always);
+            role.and_then(|role| role.service.restart).is_some_and(|policy| policy != RestartPolicy::Always);
         let may_idle = is_service || role.is_some_and(|role| !commands.shared_volumes(role).is_empty());
         let owes_readiness = commands.shows_readiness() && commands.ready_of(role).is_none();
         let post_start = PostStart::new(start, role);
@@ -89,7 +92,8 @@ impl Node {
         };
         let tests = TestCommands::find(kernel, &commands, &start.role, &shell, suite);
         let role = commands.roles.into_iter().find(|role| role.name == start.role);
-        let install = role.and_then(|role| role.install).or(commands.install).filter(|_| start.host.is_blank);
+        let install =
+            if start.host.is_blank { role.and_then(|role| role.install).or(commands.install) } else { None };
         for name in &commands.fault_points {
             kernel.output.push("asked", name);
         }
@@ -122,7 +126,7 @@ impl Node {
 
     pub(super) fn take_test_order(&mut self, kernel: &mut Kernel, order: TestOrder) {
         match order {
-            // A program that has ended has no health.
+            // A program that has finished can't be checked, so report it as ready.
             TestOrder::CheckHealth if self.phase == Phase::Finished && !self.job.has_processes(kernel) => {
                 kernel.output.push("marks", &READY);
             }
@@ -142,15 +146,16 @@ impl Node {
 
     pub(super) fn terminate(&mut self, kernel: &mut Kernel) {
         if self.phase == Phase::Installing {
-            return kernel
-                .output
-                .end(Ending::Exit { code: 128 + libc::SIGTERM, text: "stopped during `install`".into() });
+            return kernel.output.end(Ending::Exit {
+                code: SIGNAL_CODE_BASE + libc::SIGTERM,
+                text: "stopped during `install`".into(),
+            });
         }
         self.watches.stop(kernel);
         kernel.failures.last_exit_code = None;
         kernel.failures.stopped_at = Some(kernel.clock.now());
         kernel.output.begin_stop();
-        // A shell would not pass the signal on.
+        // Signal all processes of a script, because its shell would not pass the signal on.
         match self.start {
             Some(CommandLine::Script(_)) | None => self.job.signal(kernel, self.stop_signal),
             Some(CommandLine::Arguments(_)) => kernel.signal_process(self.job.pid, self.stop_signal),
@@ -164,17 +169,18 @@ impl Node {
             self.after_exit(kernel, exit);
         }
         let is_watched = matches!(self.phase, Phase::Running | Phase::Finished);
-        let next_hook =
+        let post_start_deadline =
             if is_watched && !kernel.output.has_ended() { self.advance_post_start(kernel) } else { None };
         report_failures(kernel);
         if !self.post_start.is_over() {
             self.watches.report(kernel);
-            return next_hook;
+            return post_start_deadline;
         }
         // A program may exit with 0 in its first step, and still counts as started. A job has a later milestone
         // instead.
         let has_started = self.phase == Phase::Running || self.phase == Phase::Finished && !self.is_job;
-        if has_started && std::mem::take(&mut self.owes_readiness) {
+        if has_started && self.owes_readiness {
+            self.owes_readiness = false;
             kernel.output.push("marks", &READY);
         }
         // A watch or test command could wake the program, so a deadlock is certain only without them.
@@ -203,7 +209,7 @@ impl Node {
             Deadlock::AwaitsStacks if kernel.scheduler.is_idle() => {
                 let stacks = Vec::from_iter(std::mem::take(&mut kernel.stacks).into_values());
                 self.deadlock = Deadlock::NotFound;
-                // A signal may have come meanwhile.
+                // Check again, because a signal may have woken a thread meanwhile.
                 if kernel.is_deadlocked() {
                     kernel.output.set("deadlock", stacks.into());
                     self.deadlock = Deadlock::Reported;
@@ -216,6 +222,7 @@ impl Node {
     /// Handles the exit of the phase's command. A shell may exit long before its server does, if the server is a daemon
     /// or if SIGTERM killed the shell at once.
     fn after_exit(&mut self, kernel: &mut Kernel, exit: Exit) {
+        let is_script = matches!(self.start, Some(CommandLine::Script(_)));
         match (self.phase, exit) {
             (Phase::Installing, Exit::Code(0)) if self.job.has_processes(kernel) => {
                 self.job.signal(kernel, libc::SIGKILL)
@@ -230,13 +237,11 @@ impl Node {
             // A script lasts until all its processes are gone. A list of arguments ends with its first process, as a
             // container does.
             (Phase::Running, Exit::Code(0)) | (Phase::Stopping, _)
-                if matches!(self.start, Some(CommandLine::Script(_))) && self.job.has_processes(kernel) => {}
+                if is_script && self.job.has_processes(kernel) => {}
             (Phase::Running, Exit::Code(0)) if self.stays_ended => self.finish(kernel),
             (Phase::Installing, _) => self.end(kernel, exit, " (in `install`)"),
             // The signal kills a shell at once, so use the exit code of the server that the shell started.
-            (Phase::Stopping, Exit::Signal(signal))
-                if signal == self.stop_signal && matches!(self.start, Some(CommandLine::Script(_))) =>
-            {
+            (Phase::Stopping, Exit::Signal(signal)) if signal == self.stop_signal && is_script => {
                 self.end(kernel, kernel.failures.last_exit_code.map_or(exit, Exit::Code), "")
             }
             _ => self.end(kernel, exit, ""),
@@ -260,25 +265,27 @@ impl Node {
         }
     }
 
-    fn end(&self, kernel: &mut Kernel, exit: Exit, place: &str) {
+    /// Ends the host with `exit`. The `suffix` of the message names the command that exited, and is empty for the server.
+    fn end(&self, kernel: &mut Kernel, exit: Exit, suffix: &str) {
         let code = exit.shell_code();
         if self.phase == Phase::Stopping
             && self.stop_signal != libc::SIGTERM
-            && code == 128 + self.stop_signal
+            && code == SIGNAL_CODE_BASE + self.stop_signal
         {
             kernel.report(MachineChange::EndedByStopSignal);
         }
         let text = self.shell.missing_command(kernel, exit).unwrap_or_else(|| kernel.output.last_lines());
-        kernel.output.end(Ending::Exit { code, text: text + place });
+        kernel.output.end(Ending::Exit { code, text: text + suffix });
     }
 }
 
 /// Sends the pending process failures. The simulator treats failures in the same output as the node's exit as its
 /// cause, and all others as failures of single processes.
 fn report_failures(kernel: &mut Kernel) {
-    let is_old = |(time, _): &(u64, _)| *time + FAILURE_GRACE_PERIOD < kernel.clock.now();
-    let first = kernel.failures.unreported.first();
-    if kernel.output.has_ended() || first.is_some_and(|first| kernel.scheduler.is_idle() || is_old(first)) {
+    let has_waited_enough = kernel.failures.unreported.first().is_some_and(|(failed_at, _)| {
+        kernel.scheduler.is_idle() || *failed_at + FAILURE_GRACE_PERIOD < kernel.clock.now()
+    });
+    if kernel.output.has_ended() || has_waited_enough {
         for (_, failure) in std::mem::take(&mut kernel.failures.unreported) {
             kernel.output.push("failures", &failure);
         }

@@ -20,6 +20,9 @@ const AS_ONE_WORD: &str = "set -f; IFS=; ";
 /// Linux refuses to start a program with a longer `NAME=VALUE` in its environment.
 const VARIABLE_MAX: usize = (128 << 10) - 1;
 
+/// How much of a command's output an error message quotes.
+const QUOTED_BYTES_MAX: usize = 200;
+
 pub(super) struct Operations {
     commands: Commands,
     shell: Shell,
@@ -91,15 +94,15 @@ impl Operations {
             Some(accesses) => Variables::from([("ACCESSES".into(), lines(accesses))]),
             None => fields.map(|(name, value)| (name.to_uppercase(), as_text(value))).collect(),
         };
-        let is_unfit = |(name, value): (&String, &String)| {
+        let is_invalid_variable = |(name, value): (&String, &String)| {
             name.contains(['=', '\0']) || value.contains('\0') || VARIABLE_MAX <= name.len() + value.len()
         };
-        if variables.iter().any(is_unfit) {
+        if variables.iter().any(is_invalid_variable) {
             return Err("a variable cannot hold one of its fields; use a `client`");
         }
         // Word splitting is disabled only if a value needs it, so that a command can normally loop over `$IPS`, and can
         // always split an access into words.
-        let is_plain = attempt.accesses().is_some()
+        let may_split_words = attempt.accesses().is_some()
             || variables.values().all(|value| !value.contains([' ', '\t', '\n', '*', '?', '[', '\\']));
         let Request { to, client, sequence, .. } = attempt.request;
         variables.extend(self.shell.of_node(to));
@@ -107,17 +110,33 @@ impl Operations {
             [("CLIENT", client), ("SEQUENCE", sequence)]
                 .map(|(name, number)| (name.into(), number.to_string())),
         );
-        Ok((format!("{}{script}", if is_plain { "" } else { AS_ONE_WORD }), variables))
+        let prefix = if may_split_words { "" } else { AS_ONE_WORD };
+        Ok((format!("{prefix}{script}"), variables))
     }
 
     /// Replies for the operations that have finished or timed out. Returns the next deadline.
     pub(super) fn advance(&mut self, kernel: &mut Kernel) -> Option<u64> {
         self.links.close_stale(kernel);
+        self.advance_requests(kernel);
+        self.advance_commands(kernel);
+        let subscription_deadline =
+            self.subscription.as_mut().and_then(|subscription| subscription.advance(kernel, &self.shell));
+        let request_deadlines = self.exchanges.iter().map(|(attempt, _)| attempt.deadline);
+        let command_deadlines = self.running.iter().map(|operation| operation.attempt.deadline);
+        command_deadlines.chain(request_deadlines).chain(subscription_deadline).min()
+    }
+
+    fn advance_requests(&mut self, kernel: &mut Kernel) {
         self.exchanges.retain_mut(|(attempt, exchange)| {
             let is_overdue = attempt.deadline <= kernel.clock.now();
             let outcome = exchange.advance(kernel, &mut self.links, &self.shell, is_overdue);
-            outcome.map(|outcome| attempt.conclude(kernel, outcome)).is_none()
+            let Some(outcome) = outcome else { return true };
+            attempt.conclude(kernel, outcome);
+            false
         });
+    }
+
+    fn advance_commands(&mut self, kernel: &mut Kernel) {
         // An operation may have handed its request to a process of the subscription, such as a shared connection.
         let is_alone =
             self.subscription.as_ref().is_none_or(|subscription| !subscription.has_processes(kernel));
@@ -141,11 +160,6 @@ impl Operations {
             job.signal(kernel, libc::SIGKILL);
             false
         });
-        let subscription_deadline =
-            self.subscription.as_mut().and_then(|subscription| subscription.advance(kernel, &self.shell));
-        let request_deadlines = self.exchanges.iter().map(|(attempt, _)| attempt.deadline);
-        let command_deadlines = self.running.iter().map(|operation| operation.attempt.deadline);
-        command_deadlines.chain(request_deadlines).chain(subscription_deadline).min()
     }
 }
 
@@ -167,7 +181,7 @@ fn answer_reads(kernel: &mut Kernel, attempt: &Attempt, accesses: &[Access], pri
     if lines.len() == reads {
         return attempt.answer(kernel, lines.into(), None);
     }
-    let start = &printed[..printed.floor_char_boundary(200)];
+    let start = &printed[..printed.floor_char_boundary(QUOTED_BYTES_MAX)];
     let mistake = format!(
         "it must print {reads} lines, one for each read, also of an empty list, and has printed {start:?}"
     );

@@ -23,11 +23,22 @@ pub(super) struct Operator {
     timeout: u64,
     actions: BTreeMap<String, Action>,
     running: Vec<Task>,
-    /// The running `operator_commands` that are requests, each with its name and node.
-    exchanges: Vec<(String, u64, Exchange)>,
+    requests: Vec<RunningRequest>,
     links: Links,
-    /// The nodes for which `after_faults` has failed, each with the time of the next attempt.
-    retries: Vec<(u64, u64)>,
+    retries: Vec<Retry>,
+}
+
+/// One of `operator_commands` that is a request rather than a script.
+struct RunningRequest {
+    name: String,
+    to: u64,
+    exchange: Exchange,
+}
+
+/// The next attempt at `after_faults` for a node where it has failed.
+struct Retry {
+    node: u64,
+    due: u64,
 }
 
 /// One step of a join or a removal.
@@ -43,7 +54,7 @@ pub(crate) struct MemberChange {
 
 struct Task {
     /// A description of the task that includes its name and node.
-    what: String,
+    description: String,
     job: Job,
     purpose: Purpose,
 }
@@ -51,8 +62,10 @@ struct Task {
 enum Purpose {
     /// The name of one of `operator_commands`.
     Command(String),
-    /// A membership change and its deadline.
-    Change(MemberChange, u64),
+    Change {
+        change: MemberChange,
+        deadline: u64,
+    },
     AfterFaults {
         node: u64,
     },
@@ -60,7 +73,7 @@ enum Purpose {
 
 impl Purpose {
     fn deadline(&self) -> Option<u64> {
-        if let Self::Change(_, deadline) = self { Some(*deadline) } else { None }
+        if let Self::Change { deadline, .. } = self { Some(*deadline) } else { None }
     }
 }
 
@@ -73,7 +86,7 @@ impl Operator {
             shell,
             timeout,
             running: Vec::new(),
-            exchanges: Vec::new(),
+            requests: Vec::new(),
             links,
             retries: Vec::new(),
         }
@@ -84,13 +97,13 @@ impl Operator {
             Action::Command(script) => script,
             Action::Request(script) => {
                 let exchange = Exchange::new(kernel, script, Question::new(to, Expected::Done));
-                return self.exchanges.push((name.to_owned(), to, exchange));
+                return self.requests.push(RunningRequest { name: name.to_owned(), to, exchange });
             }
         };
         let stdio = [Stdio::Null, Stdio::Log, Stdio::Log];
         let job = self.shell.run_line(kernel, script, self.shell.of_node(to), stdio);
         self.running.push(Task {
-            what: format!("{name} at n{to}"),
+            description: format!("{name} at n{to}"),
             job,
             purpose: Purpose::Command(name.to_owned()),
         });
@@ -101,7 +114,7 @@ impl Operator {
         let job =
             self.shell.run(kernel, script, self.shell.of_node(node), [Stdio::Null, Stdio::Log, Stdio::Log]);
         self.running.push(Task {
-            what: format!("`after_faults` for n{node}"),
+            description: format!("`after_faults` for n{node}"),
             job,
             purpose: Purpose::AfterFaults { node },
         });
@@ -112,7 +125,10 @@ impl Operator {
         // Another attempt has already completed the earlier step. Kill any that still run, since they could undo this
         // one.
         self.running.retain(|task| {
-            let is_earlier = matches!(&task.purpose, Purpose::Change(other, _) if (other.step, other.node) != (step, node));
+            let is_earlier = match &task.purpose {
+                Purpose::Change { change: other, .. } => other.step != step || other.node != node,
+                Purpose::Command(_) | Purpose::AfterFaults { .. } => false,
+            };
             if is_earlier {
                 task.job.signal(kernel, libc::SIGKILL);
             }
@@ -135,17 +151,19 @@ impl Operator {
             self.shell.of_node(node).into_iter().map(|(name, value)| (format!("NODE_{name}"), value)),
         );
         let job = self.shell.run(kernel, script, variables, [Stdio::Null, Stdio::Log, Stdio::Log]);
-        let what = format!("`{}` of n{node} at n{to}", step.name());
+        let description = format!("`{}` of n{node} at n{to}", step.name());
         self.running.push(Task {
-            what,
+            description,
             job,
-            purpose: Purpose::Change(change, kernel.clock.now() + self.timeout),
+            purpose: Purpose::Change { change, deadline: kernel.clock.now() + self.timeout },
         });
     }
 
     fn advance_requests(&mut self, kernel: &mut Kernel) {
-        self.exchanges.retain_mut(|(name, to, exchange)| {
-            let Some(outcome) = exchange.advance(kernel, &mut self.links, &self.shell, false) else {
+        self.requests.retain_mut(|RunningRequest { name, to, exchange }| {
+            // These requests have no timeout.
+            let is_overdue = false;
+            let Some(outcome) = exchange.advance(kernel, &mut self.links, &self.shell, is_overdue) else {
                 return true;
             };
             match &outcome {
@@ -161,50 +179,51 @@ impl Operator {
             kernel.output.call(&Call::Operated { command: name.clone(), done });
             false
         });
-        // Operator requests are rare, so a kept connection would often be stale.
+        // Keep no idle connection: operator requests are rare, so it would often be stale.
         self.links.close_all(kernel);
     }
 
     pub(super) fn advance(&mut self, kernel: &mut Kernel) -> Option<u64> {
         self.advance_requests(kernel);
         let now = kernel.clock.now();
-        for (node, _) in Vec::from_iter(self.retries.extract_if(.., |(_, due)| *due <= now)) {
-            self.after_faults(kernel, node);
+        let due_retries = Vec::from_iter(self.retries.extract_if(.., |retry| retry.due <= now));
+        for retry in due_retries {
+            self.after_faults(kernel, retry.node);
         }
-        self.running.retain_mut(|Task { what, job, purpose }| {
+        self.running.retain_mut(|Task { description, job, purpose }| {
             let exit = job.exit(kernel);
             match exit {
                 None if purpose.deadline().is_none_or(|deadline| now < deadline) => {
                     return true;
                 }
-                None => {
-                    kernel.output.print(format!("{what} has not ended within `client_timeout`\n").as_bytes())
-                }
+                None => kernel
+                    .output
+                    .print(format!("{description} has not ended within `client_timeout`\n").as_bytes()),
                 Some(Exit::Code(0)) => {}
                 Some(exit) if let Some(cause) = self.shell.missing_command(kernel, exit) => {
-                    kernel.output.end(Ending::Error(format!("{what} cannot be performed: {cause}")));
+                    kernel.output.end(Ending::Error(format!("{description} cannot be performed: {cause}")));
                 }
-                Some(exit) => kernel.output.print(format!("{what} has failed: {exit}\n").as_bytes()),
+                Some(exit) => kernel.output.print(format!("{description} has failed: {exit}\n").as_bytes()),
             }
             let done = matches!(exit, Some(Exit::Code(0)));
             match *purpose {
                 Purpose::Command(ref command) => {
                     kernel.output.call(&Call::Operated { command: command.clone(), done })
                 }
-                Purpose::Change(MemberChange { id, .. }, _) => {
+                Purpose::Change { change: MemberChange { id, .. }, .. } => {
                     // A leftover process could repeat this step after a later one.
                     job.signal(kernel, libc::SIGKILL);
                     kernel.output.call(&Call::MembersChanged { id, done });
                 }
                 Purpose::AfterFaults { node } if done => {
-                    kernel.output.print(format!("{what} has succeeded\n").as_bytes());
+                    kernel.output.print(format!("{description} has succeeded\n").as_bytes());
                     kernel.output.call(&Call::AfterFaultsDone { node: host_with_number(node) });
                 }
-                Purpose::AfterFaults { node } => self.retries.push((node, now + RETRY_DELAY)),
+                Purpose::AfterFaults { node } => self.retries.push(Retry { node, due: now + RETRY_DELAY }),
             }
             false
         });
         let deadlines = self.running.iter().filter_map(|task| task.purpose.deadline());
-        deadlines.chain(self.retries.iter().map(|(_, due)| *due)).min()
+        deadlines.chain(self.retries.iter().map(|retry| retry.due)).min()
     }
 }

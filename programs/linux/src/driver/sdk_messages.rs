@@ -56,8 +56,8 @@ impl SdkMessages {
         let text = String::from_utf8_lossy(bytes.trim_ascii());
         // .NET may begin a file with a byte order mark.
         let text = text.trim_start_matches('\u{feff}');
-        let Err(mistake) = self.take_objects(kernel, &quote_non_finite_numbers(text)) else { return };
-        // Ignoring such a message would lose an assertion.
+        let Err(mistake) = self.handle_objects(kernel, &quote_non_finite_numbers(text)) else { return };
+        // End the run if the invalid message may matter, because ignoring it could lose an assertion.
         if is_whole && ["antithesis_assert", "antithesis_setup"].iter().any(|key| text.contains(key)) {
             kernel.output.end(Ending::Error(format!(
                 "a message for Antithesis is not valid: {mistake}; it must be one line of JSON, and is {}",
@@ -69,7 +69,7 @@ impl SdkMessages {
     }
 
     /// Handles each JSON object in a line. There can be several if processes share an open file.
-    fn take_objects(&mut self, kernel: &mut Kernel, text: &str) -> serde_json::Result<()> {
+    fn handle_objects(&mut self, kernel: &mut Kernel, text: &str) -> serde_json::Result<()> {
         for object in serde_json::Deserializer::from_str(text).into_iter::<BTreeMap<String, &RawValue>>() {
             for (key, value) in object? {
                 match key.as_str() {
@@ -93,10 +93,11 @@ impl SdkMessages {
             return Ok(());
         }
         let name = name_of_message(message);
+        // `None` if the message only declares the assertion.
         let result = match (assert.assert_type, assert.hit) {
             (Always | Sometimes, true) => Some(assert.condition.ok_or_else(|| missing("condition"))?),
             (Reachability, true) => Some(assert.must_hit),
-            // Unreachable code is checked for as long as the program runs.
+            // An assertion that code is unreachable holds from its declaration until the code is hit.
             (Reachability, false) if !assert.must_hit => Some(true),
             (_, false) => None,
         };
@@ -112,8 +113,9 @@ impl SdkMessages {
             (_, false) => self.declare(kernel, SdkNotice::OptionalAssertion(name.clone())),
         }
         let Some(holds) = result else { return Ok(()) };
-        let text = if holds { String::new() } else { assert.place_and_details() };
+        let mut text = String::new();
         if !holds {
+            text = assert.place_and_details();
             kernel.output.log(shown(&format!("the assertion {message:?} is false: {text}")));
         }
         Assertion { name, holds, text }.state(kernel);
@@ -130,7 +132,7 @@ impl SdkMessages {
 impl Assert<'_> {
     /// Describes a failed assertion, such as `at bank.py:4 in transfer with {"total": 299}`.
     fn place_and_details(&self) -> String {
-        // Without its instrumentor, the Java SDK uses each key as its own value.
+        // Ignore a value that equals its key, which is what the Java SDK sends without its instrumentor.
         let named = |key: &str| self.location[key].as_str().filter(|text| !["", key].contains(text));
         let line = self.location["begin_line"].as_u64().filter(|line| *line != 0);
         let line = line.map_or_else(String::new, |line| format!(":{line}"));
@@ -166,7 +168,9 @@ fn quote_non_finite_numbers(text: &str) -> String {
     let mut rest = text.chars();
     let mut is_in_string = false;
     loop {
-        if !is_in_string && let Some(number) = NUMBERS.iter().find(|it| rest.as_str().starts_with(**it)) {
+        if !is_in_string
+            && let Some(number) = NUMBERS.iter().find(|number| rest.as_str().starts_with(**number))
+        {
             json.extend(["\"", number, "\""]);
             rest = rest.as_str()[number.len()..].chars();
         }

@@ -19,8 +19,9 @@ const SHELL: &str = "/bin/sh";
 /// A run must not depend on the shell from which it is started, so the real `PATH` does not count.
 const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
-/// The exit codes of a shell that cannot run a command, or does not find it.
-const NOT_RUN: [u8; 2] = [126, 127];
+// The exit codes of a shell that cannot run a command, or does not find it.
+const CANNOT_RUN: u8 = 126;
+const NOT_FOUND: u8 = 127;
 
 /// The streams of a command whose output belongs to the log of its node.
 pub(super) const LOGGED: [Stdio; 3] = [Stdio::Null, Stdio::Log, Stdio::Log];
@@ -59,8 +60,8 @@ impl Shell {
             .clone()
             .unwrap_or_else(|| crate::machine::shown_folder::path_of(&commands.folder, &kernel.machine.root));
         let service = commands.role_of_host(start.node).map(|role| &role.service);
-        let (role_variables, unset) =
-            service.map(|it| (it.variables.clone(), it.unset_variables.clone())).unwrap_or_default();
+        let role_variables = service.map(|service| service.variables.clone()).unwrap_or_default();
+        let unset = service.map(|service| service.unset_variables.clone()).unwrap_or_default();
         let declared = commands.variables.clone();
         let names = kernel.machine.names.clone();
         let lacks_init = container.unpacked.is_some() && container.init != Some(true);
@@ -112,7 +113,9 @@ impl Shell {
         }
         for (name, values) in &commands.settings {
             let value = start.host.settings.get(name).or(values.first().map(|default| &default.0));
-            given.extend(value.map(|value| (name.clone(), value.clone())));
+            if let Some(value) = value {
+                given.insert(name.clone(), value.clone());
+            }
         }
         // These override the image's values, which would send assertions to a place where they are lost.
         given.extend(variables([
@@ -141,10 +144,11 @@ impl Shell {
         all.extend(Vec::from_iter(
             self.declared.iter().map(|(name, value)| (name.clone(), expand(value, &all))),
         ));
-        let with_dollars =
+        // In a role's variables, `$$` stands for a dollar sign.
+        let expand_with_escapes =
             |value: &str| Vec::from_iter(value.split("$$").map(|part| expand(part, &all))).join("$");
         let role_variables = Vec::from_iter(
-            self.role_variables.iter().map(|(name, value)| (name.clone(), with_dollars(value))),
+            self.role_variables.iter().map(|(name, value)| (name.clone(), expand_with_escapes(value))),
         );
         // `HOME` can't be unset, because a container runtime sets it if it is missing.
         all.retain(|name, _| name == "HOME" || !self.unset.contains(name));
@@ -173,40 +177,43 @@ impl Shell {
         &self,
         kernel: &mut Kernel,
         script: &str,
-        further: Variables,
+        extra_variables: Variables,
         stdio: [Stdio; 3],
     ) -> Job {
-        self.run_line(kernel, &CommandLine::Script(script.to_owned()), further, stdio)
+        self.run_line(kernel, &CommandLine::Script(script.to_owned()), extra_variables, stdio)
     }
 
-    /// Starts a command with `further` variables added. If the program fails to start, the host ends.
+    /// Starts a command with `extra_variables` added. If the program fails to start, the host ends.
     pub(super) fn run_line(
         &self,
         kernel: &mut Kernel,
         line: &CommandLine,
-        further: Variables,
+        extra_variables: Variables,
         stdio: [Stdio; 3],
     ) -> Job {
-        self.spawn(kernel, line, further, stdio, false)
+        let is_init = false;
+        self.spawn(kernel, line, extra_variables, stdio, is_init)
     }
 
     /// Starts the server of a node, which may be the first process of a container.
     pub(super) fn run_server(&self, kernel: &mut Kernel, line: &CommandLine, stdio: [Stdio; 3]) -> Job {
-        self.spawn(kernel, line, Variables::new(), stdio, self.lacks_init && line.script().is_none())
+        let is_init = self.lacks_init && line.script().is_none();
+        self.spawn(kernel, line, Variables::new(), stdio, is_init)
     }
 
     fn spawn(
         &self,
         kernel: &mut Kernel,
         line: &CommandLine,
-        further: Variables,
+        extra_variables: Variables,
         stdio: [Stdio; 3],
         is_init: bool,
     ) -> Job {
         let mut all = self.given.clone();
-        all.extend(further.clone());
+        // Add the extra variables first so that declared ones can refer to them, and again so that they take precedence.
+        all.extend(extra_variables.clone());
         let mut all = self.with_declared(all);
-        all.extend(further);
+        all.extend(extra_variables);
         let (program, arguments) = match line {
             CommandLine::Script(script) => (SHELL, vec!["sh", "-ec", script]),
             CommandLine::Arguments(words) => {
@@ -214,7 +221,11 @@ impl Shell {
             }
         };
         let mut paths = path_in(&all).split(':').map(|folder| format!("{folder}/{program}"));
-        let found = paths.find(|path| !program.contains('/') && io::is_program(kernel, path.as_bytes()));
+        let found = if program.contains('/') {
+            None
+        } else {
+            paths.find(|path| io::is_program(kernel, path.as_bytes()))
+        };
         let command = Command {
             path: found.as_deref().unwrap_or(program).into(),
             arguments: arguments.into_iter().map(Vec::from).collect(),
@@ -239,7 +250,7 @@ impl Shell {
                     Stop::Unsupported(cause) => Ending::Unsupported(text(&cause)),
                     Stop::Wait(_) => unreachable!("a start does not wait"),
                 });
-                Job { pid: 0, exit: Some(Exit::Code(NOT_RUN[0])) }
+                Job { pid: 0, exit: Some(Exit::Code(CANNOT_RUN)) }
             }
         }
     }
@@ -260,20 +271,23 @@ impl Shell {
 
     /// If the exit code means that a command couldn't be run, returns the shell's error message with a suggested fix.
     pub(super) fn missing_command(&self, kernel: &Kernel, exit: Exit) -> Option<String> {
-        matches!(exit, Exit::Code(code) if NOT_RUN.contains(&code)).then(|| {
-            let all = self.with_declared(self.given.clone());
-            let path = path_in(&all);
-            let printed = kernel.output.last_lines();
-            let started = kernel.failures.script_with_crlf.as_deref();
-            // `env` adds a line of advice to its complaint.
-            let mut last = printed.lines().rev().take(2);
-            let with_script = |line| Some((line, script_with_crlf(line, started)?));
-            if let Some((cause, script)) = last.find_map(with_script) {
-                return format!("{cause} ({script} has the line ends of Windows, CRLF; save it with LF)");
+        if !matches!(exit, Exit::Code(CANNOT_RUN | NOT_FOUND)) {
+            return None;
+        }
+        let all = self.with_declared(self.given.clone());
+        let path = path_in(&all);
+        let printed = kernel.output.last_lines();
+        let started = kernel.failures.script_with_crlf.as_deref();
+        // Search two lines, because `env` adds a line of advice to its complaint.
+        for cause in printed.lines().rev().take(2) {
+            if let Some(script) = script_with_crlf(cause, started) {
+                return Some(format!(
+                    "{cause} ({script} has the line ends of Windows, CRLF; save it with LF)"
+                ));
             }
-            let cause = printed.lines().last().unwrap_or_default();
-            format!("{cause} (PATH is {path}; `variables` can change it)")
-        })
+        }
+        let cause = printed.lines().last().unwrap_or_default();
+        Some(format!("{cause} (PATH is {path}; `variables` can change it)"))
     }
 }
 
@@ -300,8 +314,10 @@ impl Job {
 /// with a carriage return in its `#!` line.
 fn script_with_crlf<'a>(complaint: &str, started: Option<&'a str>) -> Option<&'a str> {
     let shows_return = ["\r", "\\r"].iter().any(|form| complaint.contains(form));
-    let is_named = |path: &&str| path.rsplit('/').next().is_some_and(|name| complaint.contains(name));
-    started.filter(|path| shows_return || is_named(path)).or(shows_return.then_some("the script"))
+    if shows_return {
+        return Some(started.unwrap_or("the script"));
+    }
+    started.filter(|path| path.rsplit('/').next().is_some_and(|name| complaint.contains(name)))
 }
 
 fn path_in(variables: &Variables) -> &str {
@@ -330,7 +346,10 @@ fn expand(text: &str, known: &Variables) -> String {
             part.find(|next: char| !next.is_ascii_alphanumeric() && next != '_').unwrap_or(part.len());
         let braced = part.strip_prefix('{').and_then(|rest| rest.split_once('}'));
         let (name, rest) = braced.unwrap_or(part.split_at(length));
-        expanded.extend(known.get(name).map_or(["$", part], |value| [value, rest]));
+        match known.get(name) {
+            Some(value) => expanded.extend([value.as_str(), rest]),
+            None => expanded.extend(["$", part]),
+        }
     }
     expanded
 }

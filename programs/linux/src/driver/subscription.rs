@@ -11,6 +11,8 @@ use serde_json::{Value, json};
 
 /// A `receive` answers once it has this many entries, even if more are coming.
 const ENTRIES_MAX: usize = 100;
+/// How much of an invalid line an error quotes.
+const QUOTED_BYTES_MAX: usize = 100;
 
 pub(super) struct Subscription {
     job: Job,
@@ -78,7 +80,8 @@ impl Subscription {
         let now = kernel.clock.now();
         // The command may have been blocked on the full pipe, so keep reading until no more bytes arrive.
         let is_complete = ENTRIES_MAX <= self.entries.len() || !self.entries.is_empty() && bytes.is_empty();
-        if !is_complete && self.trimmed.is_none() && exit.is_none() && now < attempt.wait_ends {
+        let may_get_more = self.trimmed.is_none() && exit.is_none();
+        if !is_complete && may_get_more && now < attempt.wait_ends {
             let deadline = if self.entries.is_empty() { attempt.wait_ends } else { now };
             self.waiting = Some(attempt);
             return Some(deadline);
@@ -100,7 +103,9 @@ impl Subscription {
 
     fn take_lines(&mut self, bytes: &[u8]) -> Result<(), String> {
         self.unread.extend_from_slice(bytes);
-        while let Some(length) = memchr::memchr(b'\n', &self.unread).filter(|_| self.trimmed.is_none()) {
+        while self.trimmed.is_none()
+            && let Some(length) = memchr::memchr(b'\n', &self.unread)
+        {
             let line = Vec::from_iter(self.unread.drain(..=length));
             let line = String::from_utf8_lossy(line.trim_ascii());
             let (first, rest) = line.split_once([' ', '\t']).unwrap_or((&line, ""));
@@ -112,7 +117,7 @@ impl Subscription {
                     self.trimmed = Some(position)
                 }
                 _ => {
-                    let start = &line[..line.floor_char_boundary(100)];
+                    let start = &line[..line.floor_char_boundary(QUOTED_BYTES_MAX)];
                     return Err(format!(
                         "`subscribe` has printed {start:?}, and a line must be `POSITION VALUE`, `POSITION` or `trimmed POSITION`"
                     ));

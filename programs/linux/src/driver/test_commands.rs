@@ -56,7 +56,9 @@ impl TestCommands {
                 return Self::default();
             }
         };
-        names.extend(suite.is_some().then(|| SUITE.to_owned()));
+        if suite.is_some() {
+            names.push(SUITE.to_owned());
+        }
         if !names.is_empty() {
             report(kernel, TestReport::Found { commands: names });
         }
@@ -101,7 +103,7 @@ impl TestCommands {
             self.obey(kernel, shell, order);
         }
         for (job, text) in std::mem::take(&mut kernel.failures.crashes_of_other_jobs) {
-            if let Some(command) = self.running.iter().find(|it| it.job.pid == job) {
+            if let Some(command) = self.running.iter().find(|command| command.job.pid == job) {
                 report(kernel, TestReport::Crashed { id: command.id, text });
             }
         }
@@ -118,15 +120,22 @@ impl RunningCommand {
         kernel.output.print(&printed);
         self.last_output.extend(printed);
         self.last_output.drain(..self.last_output.len().saturating_sub(SUITE_OUTPUT_BYTES_MAX));
-        let Some(exit) = self.job.exit(kernel).filter(|_| !self.has_ended) else { return };
-        self.has_ended = true;
+        if let Some(exit) = self.job.exit(kernel)
+            && !self.has_ended
+        {
+            self.has_ended = true;
+            self.report_end(kernel, exit.shell_code());
+        }
+    }
+
+    fn report_end(&self, kernel: &mut Kernel, code: i32) {
         if self.last_output.last().is_some_and(|byte| *byte != b'\n') {
             kernel.output.print(b"\n");
         }
-        let code = exit.shell_code();
         let bytes_max = if code == 0 || self.is_suite { SUITE_OUTPUT_BYTES_MAX } else { OUTPUT_BYTES_MAX };
         let start = self.last_output.len().saturating_sub(bytes_max);
         let text = String::from_utf8_lossy(&self.last_output[start..]);
+        // If the output was cut, drop its first line, which may be incomplete.
         let output = match text.trim().split_once('\n') {
             Some((_, whole_lines)) if bytes_max <= self.last_output.len() => whole_lines,
             _ => text.trim(),

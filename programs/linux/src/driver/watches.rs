@@ -28,7 +28,7 @@ const OUTPUT_BYTES_MAX: usize = 4 << 10;
 pub(super) struct Watches {
     all: Vec<Watch>,
     /// The watch for `ready`, once it has succeeded.
-    resting: Option<Watch>,
+    passed_ready_check: Option<Watch>,
     links: Links,
     period: u64,
     /// The period of `leads`.
@@ -60,7 +60,11 @@ enum Subject {
     Ready(Readiness),
     Leads(bool),
     Value,
-    Property { name: String, unmet: Option<String> },
+    Property {
+        name: String,
+        /// Why the property doesn't hold, or `None` if it does.
+        unmet: Option<String>,
+    },
 }
 
 enum Readiness {
@@ -98,28 +102,23 @@ impl Watches {
             .map(|script| (Action::Command(script), Subject::Ready(Readiness::Unknown)));
         let ready_microseconds =
             commands.role_of_host(node).map_or(commands.ready_timeout, |role| role.service.ready_timeout);
-        let watch = |(action, subject)| {
-            let (timeout, timeout_max) = match (&subject, ready_microseconds) {
-                (Subject::Ready(_), Some(microseconds)) => (microseconds * 1_000, microseconds * 1_000),
-                (Subject::Ready(_), None) => (timeout, timeout.max(READY_TIMEOUT * 1_000)),
-                _ => (timeout, timeout),
-            };
-            Watch {
-                action,
-                exchange: None,
-                subject,
-                probe: None,
-                due: None,
-                ended_at: None,
-                timeout,
-                timeout_max,
-                last_complaint: String::new(),
-                last_report: None,
-            }
+        let watch = |(action, subject)| match (&subject, ready_microseconds) {
+            (Subject::Ready(_), Some(microseconds)) => Watch::new(action, subject, microseconds * 1_000),
+            (Subject::Ready(_), None) => Watch {
+                timeout_max: timeout.max(READY_TIMEOUT * 1_000),
+                ..Watch::new(action, subject, timeout)
+            },
+            _ => Watch::new(action, subject, timeout),
         };
         let all = leads.into_iter().chain(value).chain(properties).chain(ready).map(watch).collect();
         let period = election_timeout.max(PERIOD_MIN);
-        Self { all, resting: None, links: Links::new(&commands.connection), period, leads_period: period }
+        Self {
+            all,
+            passed_ready_check: None,
+            links: Links::new(&commands.connection),
+            period,
+            leads_period: period,
+        }
     }
 
     pub(super) fn poll_leader_rarely(&mut self) {
@@ -141,7 +140,7 @@ impl Watches {
 
     /// Restarts the `ready` check at once, with its full timeout.
     pub(super) fn check_health(&mut self, kernel: &mut Kernel) {
-        self.all.extend(self.resting.take());
+        self.all.extend(self.passed_ready_check.take());
         for watch in self.all.iter_mut().filter(|watch| matches!(watch.subject, Subject::Ready(_))) {
             if let Some(probe) = watch.probe.take() {
                 probe.job.signal(kernel, libc::SIGKILL);
@@ -161,14 +160,18 @@ impl Watches {
         let now = kernel.clock.now();
         for watch in &mut self.all {
             let period = if let Subject::Leads(_) = watch.subject { self.leads_period } else { self.period };
-            let is_due = *watch.due.get_or_insert(now + self.period) <= now;
-            // The sweep's summary uses this to account for the time spent on probes. A command that only waits takes
-            // none.
-            if watch.probe.as_mut().is_some_and(|probe| probe.has_worked(kernel)) || is_due {
+            // The first probe starts after one period.
+            let due = *watch.due.get_or_insert(now + self.period);
+            let is_due = due <= now;
+            // Mark the step, so that the sweep's summary can account for the time spent on probes. A command that only
+            // waits takes none.
+            if watch.probe.as_mut().is_some_and(|probe| probe.has_used_more_cpu(kernel)) || is_due {
                 kernel.output.set("probed", true.into());
             }
             let exit = watch.probe.as_mut().and_then(|probe| probe.job.exit(kernel));
-            if let Some(probe) = watch.probe.take_if(|_| is_due || exit.is_some()) {
+            if (is_due || exit.is_some())
+                && let Some(probe) = watch.probe.take()
+            {
                 watch.finish(kernel, shell, &probe, exit);
                 watch.ended_at = Some(now);
                 watch.due = Some(now + period);
@@ -176,9 +179,9 @@ impl Watches {
                 watch.begin(kernel, shell);
                 watch.due = Some(now + watch.timeout);
             }
+            let is_overdue = watch.due <= Some(now);
             if let Some(exchange) = &mut watch.exchange
-                && let Some(outcome) =
-                    exchange.advance(kernel, &mut self.links, shell, watch.due <= Some(now))
+                && let Some(outcome) = exchange.advance(kernel, &mut self.links, shell, is_overdue)
             {
                 watch.finish_request(kernel, outcome);
                 watch.exchange = None;
@@ -187,7 +190,9 @@ impl Watches {
             }
         }
         let has_succeeded = |watch: &mut Watch| matches!(watch.subject, Subject::Ready(Readiness::Succeeded));
-        self.resting = self.all.extract_if(.., has_succeeded).next().or(self.resting.take());
+        if let Some(ready) = self.all.extract_if(.., has_succeeded).next() {
+            self.passed_ready_check = Some(ready);
+        }
         self.all.iter().filter_map(|watch| watch.due).min()
     }
 
@@ -205,24 +210,27 @@ impl Watches {
     pub(super) fn clear(&mut self, kernel: &mut Kernel) {
         self.stop(kernel);
         self.all.clear();
-        self.resting = None;
+        self.passed_ready_check = None;
     }
 
     /// Adds the current results to the step's output, because the simulator expects them in every output.
     pub(super) fn report(&self, kernel: &mut Kernel) {
-        let mut all_unmet = None;
+        let mut has_properties = false;
+        let mut all_unmet = Vec::new();
         for watch in &self.all {
             match &watch.subject {
                 Subject::Leads(leads) => kernel.output.set("leads", (*leads).into()),
                 Subject::Property { name, unmet } => {
-                    let unmet = unmet.as_ref().map(|text| json!({"name": name, "text": text}));
-                    all_unmet.get_or_insert_with(Vec::new).extend(unmet);
+                    has_properties = true;
+                    if let Some(text) = unmet {
+                        all_unmet.push(json!({"name": name, "text": text}));
+                    }
                 }
                 Subject::Ready(_) | Subject::Value => {}
             }
         }
-        if let Some(unmet) = all_unmet {
-            kernel.output.set("unmet", Value::Array(unmet));
+        if has_properties {
+            kernel.output.set("unmet", Value::Array(all_unmet));
         }
     }
 }
@@ -233,14 +241,30 @@ fn tell_why_not_leader(kernel: &mut Kernel, why: &str) {
 }
 
 impl Probe {
-    fn has_worked(&mut self, kernel: &Kernel) -> bool {
+    fn has_used_more_cpu(&mut self, kernel: &Kernel) -> bool {
         let own = kernel.processes.values().filter(|process| process.job == self.job.pid);
         let cpu_time = own.map(|process| kernel.cpu_time(process)).sum();
-        std::mem::replace(&mut self.cpu_time, cpu_time) != cpu_time
+        let previous = std::mem::replace(&mut self.cpu_time, cpu_time);
+        cpu_time != previous
     }
 }
 
 impl Watch {
+    fn new(action: Action, subject: Subject, timeout: u64) -> Self {
+        Self {
+            action,
+            exchange: None,
+            subject,
+            probe: None,
+            due: None,
+            ended_at: None,
+            timeout,
+            timeout_max: timeout,
+            last_complaint: String::new(),
+            last_report: None,
+        }
+    }
+
     fn begin(&mut self, kernel: &mut Kernel, shell: &Shell) {
         match &self.action {
             Action::Command(script) => {
@@ -277,6 +301,7 @@ impl Watch {
         }
     }
 
+    /// Logs error output, unless it is the same as last time.
     fn complain(&mut self, kernel: &mut Kernel, complaint: String) {
         let key = match self.subject {
             Subject::Ready(_) => "ready",
@@ -290,7 +315,8 @@ impl Watch {
         self.last_complaint = complaint;
     }
 
-    /// Lets a sweep warn about a check that is neither true nor false at the end of a run.
+    /// Reports a change in how a property's check ends, so that a sweep can warn about one that is neither true nor
+    /// false at the end of a run.
     fn report_check(&mut self, kernel: &mut Kernel, exit: Option<Exit>) {
         let Subject::Property { name, .. } = &self.subject else { return };
         let checked = TestReport::Checked { property: name.clone(), code: exit.map(Exit::shell_code) };

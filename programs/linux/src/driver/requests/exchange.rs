@@ -44,7 +44,7 @@ pub(in crate::driver) struct Exchange {
     /// Whether one of those steps may have changed data.
     has_effect: bool,
     /// The outcome of a failed transaction, held while a rollback makes its connection reusable.
-    decided: Option<Outcome>,
+    outcome_after_rollback: Option<Outcome>,
 }
 
 impl Question {
@@ -67,7 +67,7 @@ impl Exchange {
             link: None,
             results: Vec::new(),
             has_effect: false,
-            decided: None,
+            outcome_after_rollback: None,
         }
     }
 
@@ -88,19 +88,13 @@ impl Exchange {
                     break self.failed("no answer within `client_timeout`".into());
                 }
                 Err(Failure::Incomplete) => return None,
-                Err(Failure::Broken(_))
-                    if self.question.only_reads
-                        && self.restarts < RESTARTS_MAX
-                        && self.link.as_ref().is_some_and(|link| link.is_reused) =>
-                {
-                    self.restart(kernel, links)
-                }
+                Err(Failure::Broken(_)) if self.may_retry_on_another_link() => self.restart(kernel, links),
                 Err(Failure::Broken(cause)) => break self.failed(cause),
                 Err(Failure::Mistake(mistake)) => break Outcome::Mistake(mistake),
             }
         };
         self.end(kernel, links);
-        Some(self.decided.take().unwrap_or(outcome))
+        Some(self.outcome_after_rollback.take().unwrap_or(outcome))
     }
 
     pub(in crate::driver) fn end(&mut self, kernel: &mut Kernel, links: &mut Links) {
@@ -109,20 +103,27 @@ impl Exchange {
         }
     }
 
+    /// A reused connection may just have been stale, and a read is safe to repeat.
+    fn may_retry_on_another_link(&self) -> bool {
+        self.question.only_reads
+            && self.restarts < RESTARTS_MAX
+            && self.link.as_ref().is_some_and(|link| link.is_reused)
+    }
+
     fn restart(&mut self, kernel: &mut Kernel, links: &mut Links) {
         self.end(kernel, links);
         self.results.clear();
-        self.decided = None;
+        self.outcome_after_rollback = None;
         self.restarts += 1;
     }
 
     /// The outcome after a failure. It is a refusal only if the server can't have applied anything.
     fn failed(&self, cause: String) -> Outcome {
-        let has_no_effect = !self.has_effect && !self.link.as_ref().is_some_and(Link::has_sent_statement);
-        if has_no_effect { Outcome::Refused(cause) } else { Outcome::Unknown(cause) }
+        let may_have_effect = self.has_effect || self.link.as_ref().is_some_and(Link::has_sent_statement);
+        if may_have_effect { Outcome::Unknown(cause) } else { Outcome::Refused(cause) }
     }
 
-    /// Takes the reply to the current statement, and enqueues the next one.
+    /// Takes the reply to the current statement, and enqueues the next one. Returns `None` until there is an outcome.
     fn take_step(
         &mut self,
         kernel: &mut Kernel,
@@ -132,8 +133,8 @@ impl Exchange {
         if let Some(link) = &mut self.link {
             let Reply { content, is_in_transaction, .. } =
                 link.reply(kernel, &self.steps[self.results.len()].statement, &links.connection)?;
-            if self.decided.is_some() {
-                return Ok(self.decided.take());
+            if self.outcome_after_rollback.is_some() {
+                return Ok(self.outcome_after_rollback.take());
             }
             match content {
                 Err(error) => return self.on_error(kernel, links, shell, error),
@@ -164,7 +165,10 @@ impl Exchange {
     fn add_result(&mut self, content: Content) {
         if let Content::Executed(values) = &content {
             let queued = self.results.iter_mut().filter(|result| matches!(result, Content::Queued));
-            queued.zip(values).for_each(|(result, value)| *result = Content::Value(value.clone()));
+            // Redis sends the results of a transaction's queued statements only with the reply to `EXEC`.
+            for (result, value) in queued.zip(values) {
+                *result = Content::Value(value.clone());
+            }
         }
         self.results.push(content);
     }
@@ -203,7 +207,7 @@ impl Exchange {
             return Ok(Some(outcome));
         };
         link.enqueue(postgresql::encode("rollback", &[])?);
-        self.decided = Some(outcome);
+        self.outcome_after_rollback = Some(outcome);
         Ok(None)
     }
 
@@ -229,7 +233,7 @@ impl Exchange {
             None => (authority, default_port(self.script.protocol)),
         };
         let names = &kernel.machine.names;
-        let ip = host.parse().ok().or_else(|| names.hosts_named(host).next().map(|it| it.address))?;
+        let ip = host.parse().ok().or_else(|| names.hosts_named(host).next().map(|named| named.address))?;
         kernel.machine.nodes.iter().any(|node| names.address_of(*node) == ip).then_some((ip, port).into())
     }
 
@@ -255,14 +259,19 @@ impl Exchange {
                 redis::encode(&Vec::from_iter(words.iter().map(|word| word.text(values))))
             }
             Statement::Sql { text, parameters } => {
-                let is_null = |it: &Template| it.only_variable().is_some_and(|name| values(name).is_null());
-                let parameters = parameters.iter().map(|it| (!is_null(it)).then(|| it.text(values)));
+                let text_unless_null = |parameter: &Template| {
+                    let is_null = parameter.only_variable().is_some_and(|name| values(name).is_null());
+                    if is_null { None } else { Some(parameter.text(values)) }
+                };
+                let parameters = parameters.iter().map(text_unless_null);
                 postgresql::encode(text, &Vec::from_iter(parameters))?
             }
             Statement::Accesses => unreachable!("each access has its own steps"),
         })
     }
 
+    /// The answer once all steps have succeeded: the result of each `read` of a transaction, or else the last value or
+    /// count.
     fn answer(&mut self, connection: &Connection) -> Result<Value, String> {
         let results = std::mem::take(&mut self.results);
         let meaning = self.meaning(connection);

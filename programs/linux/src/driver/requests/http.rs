@@ -47,8 +47,10 @@ pub(super) fn encode(
         ("Content-Length", has_length.then(|| body.len().to_string())),
     ];
     let is_given = |name: &str| request.headers.iter().any(|(given, _)| given.eq_ignore_ascii_case(name));
-    let defaults =
-        defaults.into_iter().filter_map(|(name, value)| Some((name, value.filter(|_| !is_given(name))?)));
+    let defaults = defaults
+        .into_iter()
+        .filter(|(name, _)| !is_given(name))
+        .filter_map(|(name, value)| Some((name, value?)));
     let given = request.headers.iter().map(|(name, value)| (name.as_str(), value.text(values)));
 
     let path = path.map_or_else(|| path_of(request, values), str::to_owned);
@@ -68,6 +70,7 @@ pub(super) fn encode(
 /// length.
 pub(super) fn parse(bytes: &[u8], request: &HttpRequest, has_ended: bool) -> Parsed {
     let mut rest = bytes;
+    // Skip informational responses (1xx).
     let head = loop {
         let head = Head::take(&mut rest)?;
         if 200 <= head.status {
@@ -96,14 +99,17 @@ pub(super) fn parse(bytes: &[u8], request: &HttpRequest, has_ended: bool) -> Par
         Ok(Content::Value(body.into()))
     } else {
         // 303 points to the result of a request, and not to a place for the same request.
-        let repeats =
+        let asks_to_repeat =
             matches!(head.status, 301 | 302 | 307 | 308) || head.status == 303 && request.method == "GET";
-        let redirect = head.get("location").filter(|_| repeats).map(redirect).transpose()?;
+        let redirect = match head.get("location") {
+            Some(location) if asks_to_repeat => Some(redirect(location)?),
+            _ => None,
+        };
         Err(ServerError { code: head.status.to_string(), message: body.unwrap_or_default(), redirect })
     };
     let asks_to_close = request.headers.iter().any(|(name, value)| {
         name.eq_ignore_ascii_case("connection")
-            && value.literal().is_some_and(|it| it.eq_ignore_ascii_case("close"))
+            && value.literal().is_some_and(|literal| literal.eq_ignore_ascii_case("close"))
     });
     let is_last = asks_to_close
         || head.lists("connection", "close")

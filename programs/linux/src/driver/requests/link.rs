@@ -11,6 +11,9 @@ use std::net::SocketAddr;
 /// The size limit for a reply. It leaves ample room for the longest value, which is 8 MiB.
 const REPLY_MAX: usize = 64 << 20;
 
+/// How many unexpected bytes an error quotes.
+const QUOTED_BYTES_MAX: usize = 200;
+
 /// The pool of idle connections, with the settings for opening new ones.
 pub(in crate::driver) struct Links {
     pub(super) connection: Connection,
@@ -84,6 +87,7 @@ impl Links {
         })
     }
 
+    /// Puts a usable connection into the pool and closes the one that it replaces. Any other connection is closed.
     pub(super) fn give_back(&mut self, kernel: &mut Kernel, link: Link) {
         let unneeded = if link.is_usable() {
             self.idle.insert((link.protocol, link.address), Link { is_reused: true, ..link })
@@ -113,8 +117,15 @@ impl Link {
         statement: &Statement,
         connection: &Connection,
     ) -> Result<Reply, Failure> {
+        self.log_in(kernel, connection)?;
+        self.next_reply(kernel, Some(statement))
+    }
+
+    /// Exchanges the messages that are queued before the statement.
+    fn log_in(&mut self, kernel: &mut Kernel, connection: &Connection) -> Result<(), Failure> {
         while 1 < self.messages.len() {
             match self.next_reply(kernel, None) {
+                // PostgreSQL asks for credentials before it completes its reply, so send them as the current message.
                 Err(Failure::Incomplete)
                     if self.protocol == Protocol::Postgresql
                         && let Some(answer) = postgresql::answer_to(&self.received, connection)? =>
@@ -126,16 +137,18 @@ impl Link {
                 Ok(Reply { content: Err(ServerError { code, message, .. }), .. }) => {
                     return Err(Failure::Broken(format!("the login is rejected: {code} {message}")));
                 }
-                other => drop(other?),
+                Ok(_) => {}
+                Err(failure) => return Err(failure),
             }
         }
-        self.next_reply(kernel, Some(statement))
+        Ok(())
     }
 
+    /// Sends the first message, and takes its reply. `statement` is `None` if the message belongs to the login.
     fn next_reply(&mut self, kernel: &mut Kernel, statement: Option<&Statement>) -> Result<Reply, Failure> {
         self.stream.receive(kernel, &mut self.received);
         if self.sent == 0 && !self.received.is_empty() {
-            let start = self.received[..self.received.len().min(200)].escape_ascii();
+            let start = self.received[..self.received.len().min(QUOTED_BYTES_MAX)].escape_ascii();
             return Err(Failure::Broken(format!("the server has sent this unasked: {start}")));
         }
         self.sent += self.stream.send(kernel, &self.messages[0][self.sent..]);
@@ -153,8 +166,9 @@ impl Link {
                 (failure, _) => failure,
             })?;
         self.received.drain(..length);
-        // A server may reject a statement before it has read all of it.
-        self.is_spent |= reply.is_last || self.sent < self.messages[0].len();
+        // A server may reject a statement before it has read all of it. It would take the next one for the rest.
+        let is_partly_sent = self.sent < self.messages[0].len();
+        self.is_spent |= reply.is_last || is_partly_sent;
         self.messages.pop_front();
         self.sent = 0;
         self.is_in_transaction = reply.is_in_transaction;
@@ -169,6 +183,7 @@ impl Link {
             Some(Statement::Redis(words)) => {
                 redis::parse(bytes, words[0].literal().unwrap_or_default(), self.is_in_transaction)
             }
+            // The login has no command word, and is outside any transaction.
             _ if self.protocol == Protocol::Redis => redis::parse(bytes, "", false),
             _ => postgresql::parse(bytes),
         }

@@ -61,15 +61,15 @@ impl Meaning<'_> {
 
     /// Interprets an error reply. `Refused` applies only to the failed statement, and not to earlier ones.
     pub(super) fn of_error(&self, error: &ServerError) -> Outcome {
-        let is_in = |patterns: &[ErrorPattern]| patterns.iter().any(|pattern| self.fits(pattern, error));
-        let is_missing = self.request.missing.as_deref().map_or(error.code == "404", is_in);
+        let fits_any = |patterns: &[ErrorPattern]| patterns.iter().any(|pattern| self.fits(pattern, error));
+        let is_missing = self.request.missing.as_deref().map_or(error.code == "404", fits_any);
         let cause = format!("{} {}", error.code, shortened(&error.message));
         match self.expected {
-            _ if is_in(&self.request.refused) => Outcome::Refused(cause),
-            Expected::Swapped | Expected::Grant if is_in(&self.request.mismatch) => {
+            _ if fits_any(&self.request.refused) => Outcome::Refused(cause),
+            Expected::Swapped | Expected::Grant if fits_any(&self.request.mismatch) => {
                 Outcome::Answer(false.into())
             }
-            _ if is_in(&self.connection.refused) => Outcome::Refused(cause),
+            _ if fits_any(&self.connection.refused) => Outcome::Refused(cause),
             Expected::OptionalValue | Expected::Deleted if is_missing => Outcome::Answer(Value::Null),
             _ => Outcome::Unknown(cause),
         }
@@ -84,6 +84,7 @@ impl Meaning<'_> {
             ErrorPattern::Number(number) => number.to_string() == *code,
             ErrorPattern::Text(text) if text.bytes().all(is_code_byte) => text == code,
             ErrorPattern::Text(text) => {
+                // A text that begins with a digit must match from the code on. Any other may match anywhere.
                 let start = if text.starts_with(|first: char| first.is_ascii_digit()) { "" } else { "*" };
                 matches(&format!("{start}{text}*"), format!("{code} {message}").as_bytes())
             }
@@ -92,7 +93,7 @@ impl Meaning<'_> {
 
     /// Extracts the answer from a successful reply. If that fails, the outcome is unknown.
     pub(super) fn of_reply(&self, reply: Value) -> Result<Value, String> {
-        let Request { answer: pointer, decode, equals, mismatch, .. } = self.request;
+        let Request { answer: pointer, decode, equals, .. } = self.request;
         let place = match pointer {
             Some(pointer) if self.expected == Expected::Leads => {
                 format!(", at `{pointer}` of the reply {}", shortened(&as_text(reply.clone())))
@@ -111,22 +112,13 @@ impl Meaning<'_> {
             return Ok(answer);
         }
         let text = as_text(answer.clone());
-        let status_decides = pointer.is_none()
-            && (!mismatch.is_empty() || self.protocol == Protocol::Http && self.expected == Expected::Leads);
-        let is_true = match (equals, truth(&text)) {
-            (Some(right), _) => Some(*right == text),
-            (_, Some(truth)) => Some(truth),
-            _ if status_decides && self.protocol == Protocol::Http => Some(true),
-            // A status without a body does not say that a comparison has failed.
-            _ if answer.is_null() => (pointer.is_some() || self.protocol != Protocol::Http).then_some(false),
-            _ => (status_decides || text == "OK" && self.protocol == Protocol::Redis).then_some(true),
-        };
+        let is_true = self.truth_of(&answer, &text);
         let wrong = || format!("its answer is {}", shortened(&answer.to_string()));
         match self.expected {
             Expected::Grant if equals.is_none() && text.parse::<u64>().is_ok() => Ok(answer),
             Expected::Leads if is_true == Some(false) => {
-                let right = equals.as_ref().map_or_else(|| "true".into(), |right| format!("{right:?}"));
-                Ok(format!("{} and not {right}{place}", wrong()).into())
+                let wanted = equals.as_ref().map_or_else(|| "true".into(), |wanted| format!("{wanted:?}"));
+                Ok(format!("{} and not {wanted}{place}", wrong()).into())
             }
             Expected::Swapped | Expected::Grant | Expected::Leads => {
                 is_true.map(Value::Bool).ok_or_else(|| {
@@ -139,6 +131,30 @@ impl Meaning<'_> {
             _ if (equals.is_some() || pointer.is_some()) && is_true == Some(false) => Err(wrong()),
             _ => Ok(answer),
         }
+    }
+
+    /// Whether an answer, which reads as `text`, means yes or no. `None` if it means neither.
+    fn truth_of(&self, answer: &Value, text: &str) -> Option<bool> {
+        let Request { answer: pointer, equals, mismatch, .. } = self.request;
+        if let Some(wanted) = equals {
+            return Some(wanted == text);
+        }
+        if let Some(truth) = truth(text) {
+            return Some(truth);
+        }
+        let is_http = self.protocol == Protocol::Http;
+        let says_no_by_error = !mismatch.is_empty() || is_http && self.expected == Expected::Leads;
+        let success_means_yes = pointer.is_none() && says_no_by_error;
+        if success_means_yes && is_http {
+            return Some(true);
+        }
+        if answer.is_null() {
+            // Null means no, but a status without a body does not say that a comparison has failed.
+            let is_bare_status = is_http && pointer.is_none();
+            return if is_bare_status { None } else { Some(false) };
+        }
+        let is_redis_ok = self.protocol == Protocol::Redis && text == "OK";
+        if success_means_yes || is_redis_ok { Some(true) } else { None }
     }
 }
 
@@ -166,5 +182,6 @@ fn decoded(answer: Value) -> Result<Value, String> {
 
 /// Shortens a text so that it fits on one line of the log.
 fn shortened(text: &str) -> String {
-    text[..text.floor_char_boundary(300)].replace(['\r', '\n'], " ")
+    const BYTES_MAX: usize = 300;
+    text[..text.floor_char_boundary(BYTES_MAX)].replace(['\r', '\n'], " ")
 }

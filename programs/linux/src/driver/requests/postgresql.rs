@@ -19,6 +19,17 @@ const BOOLEAN: Oid = 16;
 const JSON: [Oid; 2] = [114, 3802];
 const ARRAYS: [Oid; 6] = [1005, 1007, 1016, 1009, 1015, 1231];
 
+/// Stands for the type of a column that the server hasn't described.
+const NO_TYPE: Oid = 0;
+
+/// The name of the unnamed statement and of the unnamed portal.
+const UNNAMED: &str = "";
+/// The kind of object that a Describe message asks about.
+const PORTAL: u8 = b'P';
+const NO_ROW_LIMIT: i32 = 0;
+/// The status in ReadyForQuery outside a transaction.
+const IDLE: u8 = b'I';
+
 /// The tags of the messages that can answer ours. Anything else is rejected immediately, because its next bytes would
 /// be read as a huge length.
 const TAGS: &[u8] = b"RSKNA12nITDCEZGH";
@@ -26,32 +37,33 @@ const TAGS: &[u8] = b"RSKNA12nITDCEZGH";
 pub(super) fn startup(connection: &Connection) -> Result<Vec<u8>, Failure> {
     let database = connection.database.as_deref().unwrap_or("postgres");
     let settings = [("user", user(connection)), ("database", database), ("client_encoding", "UTF8")];
-    written(|bytes| frontend::startup_message(settings, bytes))
+    encode_with(|bytes| frontend::startup_message(settings, bytes))
 }
 
 /// The client's next login message, if `received` contains a complete authentication request.
 pub(super) fn answer_to(mut received: &[u8], connection: &Connection) -> Result<Option<Vec<u8>>, Failure> {
-    let lacking = || Failure::Mistake("the server asks for a password; set `connection.password`".into());
-    let password = || connection.password.as_deref().ok_or_else(lacking);
+    let missing_password =
+        || Failure::Mistake("the server asks for a password; set `connection.password`".into());
+    let password = || connection.password.as_deref().ok_or_else(missing_password);
     let answer = match take_message(&mut received) {
         Ok(Message::AuthenticationCleartextPassword) => {
             let password = password()?;
-            written(|bytes| frontend::password_message(password.as_bytes(), bytes))
+            encode_with(|bytes| frontend::password_message(password.as_bytes(), bytes))
         }
         Ok(Message::AuthenticationMd5Password(body)) => {
             let hash = md5_hash(user(connection).as_bytes(), password()?.as_bytes(), body.salt());
-            written(|bytes| frontend::password_message(hash.as_bytes(), bytes))
+            encode_with(|bytes| frontend::password_message(hash.as_bytes(), bytes))
         }
         Ok(Message::AuthenticationSasl(body))
             if body.mechanisms().any(|name| Ok(name == SCRAM_SHA_256)).unwrap_or(false) =>
         {
             let first = scram::first_message();
-            written(|bytes| frontend::sasl_initial_response(SCRAM_SHA_256, first.as_bytes(), bytes))
+            encode_with(|bytes| frontend::sasl_initial_response(SCRAM_SHA_256, first.as_bytes(), bytes))
         }
         Ok(Message::AuthenticationSaslContinue(body)) => {
             let proof = scram::final_message(&text(body.data()), password()?)
                 .ok_or_else(|| Failure::not_in("SCRAM", body.data()))?;
-            written(|bytes| frontend::sasl_response(proof.as_bytes(), bytes))
+            encode_with(|bytes| frontend::sasl_response(proof.as_bytes(), bytes))
         }
         Ok(
             Message::AuthenticationSasl(_)
@@ -76,22 +88,22 @@ fn user(connection: &Connection) -> &str {
 /// Encodes a query as Parse, Bind, Describe, Execute and Sync messages, using the unnamed statement and portal. The
 /// server infers all types.
 pub(super) fn encode(statement: &str, parameters: &[Option<String>]) -> Result<Vec<u8>, Failure> {
-    written(|bytes| {
+    encode_with(|bytes| {
         let as_text = |parameter: &Option<String>, bytes: &mut BytesMut| {
             bytes.extend_from_slice(parameter.as_deref().unwrap_or_default().as_bytes());
             Ok(if parameter.is_some() { IsNull::No } else { IsNull::Yes })
         };
-        frontend::parse("", statement, [], bytes)?;
-        frontend::bind("", "", [], parameters, as_text, [], bytes)
+        frontend::parse(UNNAMED, statement, [], bytes)?;
+        frontend::bind(UNNAMED, UNNAMED, [], parameters, as_text, [], bytes)
             .map_err(|_| io::Error::other("a statement has too many parameters"))?;
-        frontend::describe(b'P', "", bytes)?;
-        frontend::execute("", 0, bytes)?;
+        frontend::describe(PORTAL, UNNAMED, bytes)?;
+        frontend::execute(UNNAMED, NO_ROW_LIMIT, bytes)?;
         frontend::sync(bytes);
         Ok(())
     })
 }
 
-fn written(write: impl FnOnce(&mut BytesMut) -> io::Result<()>) -> Result<Vec<u8>, Failure> {
+fn encode_with(write: impl FnOnce(&mut BytesMut) -> io::Result<()>) -> Result<Vec<u8>, Failure> {
     let mut bytes = BytesMut::new();
     write(&mut bytes)
         .map_err(|error| Failure::Mistake(format!("it cannot be sent to PostgreSQL: {error}")))?;
@@ -106,13 +118,16 @@ pub(super) fn parse(bytes: &[u8]) -> Parsed {
     let mut rows = Vec::new();
     let mut completion = Content::Nothing;
     let mut error = None;
-    let (is_in_transaction, is_last) = loop {
+    let mut is_in_transaction = false;
+    let mut is_last = false;
+    loop {
         match take_message(&mut rest)? {
             Message::RowDescription(body) => {
-                column_type = Some(body.fields().next().map_err(invalid)?.map_or(0, |it| it.type_oid()));
+                let column = body.fields().next().map_err(invalid)?;
+                column_type = Some(column.map_or(NO_TYPE, |column| column.type_oid()));
             }
             Message::DataRow(row) => {
-                rows.push(first_column(&row, column_type.unwrap_or(0)).map_err(invalid)?)
+                rows.push(first_column(&row, column_type.unwrap_or(NO_TYPE)).map_err(invalid)?)
             }
             Message::CommandComplete(body) => completion = completed(body.tag().map_err(invalid)?),
             Message::ErrorResponse(body) => {
@@ -122,16 +137,20 @@ pub(super) fn parse(bytes: &[u8]) -> Parsed {
                 let translated_severity = field(&body, b'S');
                 error = Some(ServerError { code, message, redirect: None });
                 if matches!(severity.or(translated_severity).as_deref(), Some("FATAL" | "PANIC")) {
-                    break (false, true);
+                    is_last = true;
+                    break;
                 }
             }
-            Message::ReadyForQuery(body) => break (body.status() != b'I', false),
+            Message::ReadyForQuery(body) => {
+                is_in_transaction = body.status() != IDLE;
+                break;
+            }
             Message::CopyInResponse(_) | Message::CopyOutResponse(_) => {
                 return Err(Failure::Mistake("requests do not support COPY with the client".into()));
             }
             _ => {}
         }
-    };
+    }
     let content = match column_type {
         None => completion,
         Some(_) if rows.len() <= 1 => Content::Value(rows.pop().into()),
@@ -148,6 +167,7 @@ fn take_message(rest: &mut &[u8]) -> Result<Message, Failure> {
         return Err(not_in_protocol(start));
     }
     let header = Header::parse(start).map_err(invalid)?.ok_or(Failure::Incomplete)?;
+    // The length doesn't count the tag.
     let whole = take(rest, 1 + header.len() as usize)?;
     Message::parse(&mut whole.into()).map_err(invalid)?.ok_or(Failure::Incomplete)
 }

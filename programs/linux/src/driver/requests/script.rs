@@ -64,7 +64,7 @@ impl Script {
             if_missing: request
                 .if_missing
                 .as_ref()
-                .map(|it| shared(it.statements(connection).expect(CHECKED))),
+                .map(|message| shared(message.statements(connection).expect(CHECKED))),
             read,
             append,
         }
@@ -77,7 +77,11 @@ impl Script {
             access: access.cloned(),
         };
         let mut steps = Vec::new();
-        for statement in self.if_missing.as_ref().filter(|_| expects_no_value).unwrap_or(&self.statements) {
+        let chosen = match &self.if_missing {
+            Some(if_missing) if expects_no_value => if_missing,
+            _ => &self.statements,
+        };
+        for statement in chosen {
             if !matches!(**statement, Statement::Accesses) {
                 steps.push(step(statement, None));
                 continue;
