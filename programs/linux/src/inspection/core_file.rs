@@ -16,13 +16,25 @@ use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 
 /// Larger mappings are left out. Only a sanitizer's shadow memory exceeds this size.
-const LARGEST_MAPPING: u64 = 64 << 30;
+const MAPPING_BYTES_MAX: u64 = 64 << 30;
 /// The address at which the core stores the libraries' real paths, because gdb can't open the simulated ones. No
 /// program has memory there.
 const REAL_PATHS: Address = PROGRAM_END;
 /// The offset of the path pointer in a `link_map`.
 const NAME_OFFSET: u64 = 8;
 const HEADER_SIZE: u64 = 64;
+
+/// The segments that aren't mappings: the notes, and the real paths.
+const EXTRA_SEGMENTS: usize = 2;
+
+// Sizes in Linux's `elf_prpsinfo`.
+const PRPSINFO_SIZE: usize = 136;
+const PRPSINFO_BYTES_BEFORE_PID: usize = 24;
+const PRPSINFO_ARGUMENT_BYTES_MAX: usize = 79;
+/// The number of 32-bit words before the registers in Linux's `elf_prstatus`.
+const PRSTATUS_HEAD_WORDS: usize = 28;
+/// The size of the x87 and SSE state, as `fxsave` stores it.
+const FXSAVE_SIZE: usize = 512;
 
 /// ELF's program header.
 #[derive(Clone, Copy, Default, Pod, Zeroable)]
@@ -68,17 +80,24 @@ impl Core {
     }
 
     fn replace_word(&self, address: Address, word: u64) -> io::Result<()> {
-        let mut loaded = self.segments.iter().filter(|it| it.kind == PT_LOAD);
-        let holder = loaded.find(|it| (it.address..it.address + it.stored_size).contains(&address));
-        holder.map_or(Ok(()), |it| self.file.write_all_at(bytes_of(&word), it.offset + address - it.address))
+        for segment in self.segments.iter().filter(|segment| segment.kind == PT_LOAD) {
+            if (segment.address..segment.address + segment.stored_size).contains(&address) {
+                return self.file.write_all_at(bytes_of(&word), segment.offset + address - segment.address);
+            }
+        }
+        Ok(())
     }
 
     fn finish(self) -> io::Result<()> {
         let count =
             u16::try_from(self.segments.len()).map_err(|_| io::Error::other("it has too many mappings"))?;
+        // `e_ident`: 64 bits, little-endian, version 1.
         let mut header = b"\x7fELF\x02\x01\x01\0\0\0\0\0\0\0\0\0".to_vec();
+        // `e_type`, `e_machine`, and the two halves of `e_version`.
         header.extend(bytes_of(&[ET_CORE, EM_X86_64, 1, 0]));
+        // `e_entry`, `e_phoff`, `e_shoff`.
         header.extend(bytes_of(&[0, HEADER_SIZE, 0]));
+        // The two halves of `e_flags`, `e_ehsize`, `e_phentsize`, `e_phnum`, and three fields about sections.
         header.extend(bytes_of(&[0, 0, HEADER_SIZE as u16, size_of::<Segment>() as u16, count, 0, 0, 0]));
         header.extend_from_slice(cast_slice(&self.segments));
         self.file.write_all_at(&header, 0)?;
@@ -91,19 +110,24 @@ impl Kernel {
     pub(super) fn write_core(&self, path: &Path, tid: Pid, signal: i32) -> io::Result<PathBuf> {
         let pid = self.threads[&tid].pid;
         let copies = path.with_extension("files");
-        let is_wanted =
-            |(start, it): &(Address, &Mapping)| it.protection != 0 && it.end - start <= LARGEST_MAPPING;
+        let is_wanted = |(start, mapping): &(Address, &Mapping)| {
+            mapping.protection != libc::PROT_NONE && mapping.end - start <= MAPPING_BYTES_MAX
+        };
         let mappings = Vec::from_iter(self.memory.mappings().filter(is_wanted));
-        let length = HEADER_SIZE + ((mappings.len() + 2) * size_of::<Segment>()) as u64;
+        let length = HEADER_SIZE + ((mappings.len() + EXTRA_SEGMENTS) * size_of::<Segment>()) as u64;
         let mut core = Core { file: File::create_new(path)?, segments: Vec::new(), length };
         core.add_bytes(PT_NOTE, 0, &self.notes(tid, signal, &copies)?)?;
         for (start, mapping) in mappings {
             self.add_mapping(&mut core, start, mapping)?;
         }
+        // Point each library's entry at its real path. The first module is the program itself.
         let mut paths = vec![0];
         for module in self.modules_of(pid).into_iter().skip(1) {
             core.replace_word(module.entry + NAME_OFFSET, REAL_PATHS + paths.len() as u64)?;
-            let path = module.file.map(|file| real_path(&file, &copies)).transpose()?.unwrap_or_default();
+            let path = match module.file {
+                Some(file) => real_path(&file, &copies)?,
+                None => PathBuf::new(),
+            };
             paths.extend(path.as_os_str().as_bytes().iter().chain(&[0]));
         }
         paths.resize(paths.len().next_multiple_of(PAGE as usize), 0);
@@ -135,8 +159,12 @@ impl Kernel {
             alignment: PAGE,
             ..Segment::default()
         });
-        let all = || (start..start + stored_size).step_by(PAGE as usize).collect();
-        for page in written.filter(|_| mapping.file.is_none()).unwrap_or_else(all) {
+        let pages = match written {
+            // Without a file, the pages that weren't written contain only zeros.
+            Some(written) if mapping.file.is_none() => written,
+            _ => (start..start + stored_size).step_by(PAGE as usize).collect(),
+        };
+        for page in pages {
             let mut bytes = [0; PAGE as usize];
             if self.memory.peek_into(page, &mut bytes).is_ok() && bytes != [0; PAGE as usize] {
                 core.file.write_all_at(&bytes, offset + page - start)?;
@@ -150,24 +178,29 @@ impl Kernel {
         let pid = self.threads[&first].pid;
         let process = &self.processes[&pid];
         // Linux's `elf_prpsinfo`.
-        let mut summary =
-            [&[0; 24][..], bytes_of(&[pid, process.parent, process.group, process.session])].concat();
+        let mut summary = [
+            &[0; PRPSINFO_BYTES_BEFORE_PID][..],
+            bytes_of(&[pid, process.parent, process.group, process.session]),
+        ]
+        .concat();
         summary.extend(self.threads.get(&pid).unwrap_or(&self.threads[&first]).name);
-        summary.extend(process.arguments.join(&b' ').iter().take(79));
-        summary.resize(136, 0);
+        summary.extend(process.arguments.join(&b' ').iter().take(PRPSINFO_ARGUMENT_BYTES_MAX));
+        summary.resize(PRPSINFO_SIZE, 0);
         let mut notes = note(NT_PRPSINFO, &summary);
         for tid in [&first].into_iter().chain(process.threads.iter().filter(|tid| **tid != first)) {
             // Linux's `elf_prstatus`.
             let context = &self.threads[tid].context;
-            let mut head = [0; 28];
+            let mut head = [0; PRSTATUS_HEAD_WORDS];
             head[0] = signal; // `si_signo`
             head[3] = signal; // `pr_cursig`
             head[8] = *tid; // `pr_pid`
+            let has_floats = 1_u64; // `pr_fpvalid`
             let status =
-                [bytes_of(&head), cast_slice(&registers::for_core(context)), bytes_of(&1_u64)].concat();
+                [bytes_of(&head), cast_slice(&registers::for_core(context)), bytes_of(&has_floats)].concat();
             notes.extend(note(NT_PRSTATUS, &status));
-            notes.extend(note(NT_FPREGSET, &context.floats.to_bytes()[..512]));
+            notes.extend(note(NT_FPREGSET, &context.floats.to_bytes()[..FXSAVE_SIZE]));
         }
+        // `NT_FILE` has the number of files and the page size, then three words for each file, and then their paths.
         let mut words = vec![0, PAGE];
         let mut paths = Vec::new();
         for (start, mapping) in self.memory.mappings() {
@@ -184,7 +217,9 @@ impl Kernel {
 }
 
 fn note(kind: u64, content: &[u8]) -> Vec<u8> {
-    let mut note = [bytes_of(&[5, content.len() as u32, kind as u32]), b"CORE\0\0\0\0", content].concat();
+    let name_size = b"CORE\0".len() as u32;
+    let mut note =
+        [bytes_of(&[name_size, content.len() as u32, kind as u32]), b"CORE\0\0\0\0", content].concat();
     note.resize(note.len().next_multiple_of(4), 0);
     note
 }

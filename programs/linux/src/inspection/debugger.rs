@@ -18,8 +18,9 @@ pub(super) struct Debugger {
     pub(super) packets: Packets,
     pub(super) folder: PathBuf,
     pub(super) pid: Pid,
-    /// The thread that stopped most recently, and why.
-    pub(super) stop: (Pid, Cause),
+    /// The thread that stopped most recently.
+    pub(super) stopped_thread: Pid,
+    pub(super) stop_cause: Cause,
     /// The thread whose registers gdb reads.
     pub(super) selected: Pid,
     pub(super) breakpoints: BTreeSet<Address>,
@@ -56,7 +57,8 @@ impl Cause {
 
 impl Debugger {
     pub(super) fn stop_packet(&self) -> String {
-        let (tid, cause) = self.stop;
+        let tid = self.stopped_thread;
+        let cause = self.stop_cause;
         let detail = match cause {
             Cause::Breakpoint => "swbreak:;".to_owned(),
             Cause::Watchpoint(address) => format!("watch:{address:x};"),
@@ -74,6 +76,7 @@ impl Kernel {
     /// Waits for gdb to connect, and returns when gdb resumes the process.
     pub(super) fn begin_debugging(&mut self, folder: PathBuf, tid: Pid, cause: Cause) -> io::Result<()> {
         let pid = self.threads[&tid].pid;
+        // Only the link in the sysroot is needed here, not the path.
         self.path_for_gdb(&*self.executable_of(pid)?, &folder)?;
         if let Some((name, file)) = self.linker_of(pid) {
             self.add_to_sysroot(&folder, name.as_ref(), &real_path(&file, &folder)?)?;
@@ -84,7 +87,8 @@ impl Kernel {
             packets: Packets::new(listener.accept()?.0),
             folder,
             pid,
-            stop: (tid, cause),
+            stopped_thread: tid,
+            stop_cause: cause,
             selected: tid,
             breakpoints: BTreeSet::new(),
             watchpoints: BTreeMap::new(),
@@ -94,9 +98,11 @@ impl Kernel {
         Ok(())
     }
 
+    /// The real path of a file, which is also linked into gdb's sysroot.
     pub(super) fn path_for_gdb(&self, file: &MappedFile, folder: &Path) -> io::Result<PathBuf> {
         let real = real_path(file, folder)?;
-        self.add_to_sysroot(folder, &real, &real).map(|()| real)
+        self.add_to_sysroot(folder, &real, &real)?;
+        Ok(real)
     }
 
     /// Links `name` in gdb's sysroot to the `real` file. gdb opens the dynamic linker by the path in the program, and
@@ -121,9 +127,10 @@ impl Kernel {
         let pid = self.pid();
         let tid = self.tid();
         let rip = self.thread().context.registers.rip;
-        let Some(debugger) = self.inspection.debugger.as_mut().filter(|it| it.may_stop(pid, tid)) else {
+        let Some(debugger) = &mut self.inspection.debugger else { return };
+        if !debugger.may_stop(pid, tid) {
             return;
-        };
+        }
         let mut changed = None;
         for ((address, _), known) in &mut debugger.watchpoints {
             let mut bytes = known.clone();
@@ -134,7 +141,7 @@ impl Kernel {
         }
         let cause = match (changed, debugger.stepping.get(&tid)) {
             (Some(address), _) => Cause::Watchpoint(address),
-            // The kernel may have carried out the instruction.
+            // A step is also over if the thread has moved on, because the kernel may have carried out the instruction.
             (_, Some(from)) if *from != Some(rip) => Cause::Step,
             _ if debugger.breakpoints.contains(&rip) => Cause::Breakpoint,
             _ if debugger.packets.is_interrupted() => Cause::Interrupt,
@@ -145,14 +152,16 @@ impl Kernel {
 
     pub(super) fn report_stop(&mut self, cause: Cause) {
         let Some(mut debugger) = self.inspection.debugger.take() else { return };
-        debugger.stop = (self.tid(), cause);
+        debugger.stopped_thread = self.tid();
+        debugger.stop_cause = cause;
         debugger.selected = self.tid();
         debugger.packets.send(debugger.stop_packet());
         self.serve(debugger);
     }
 
     pub(super) fn traps_of_debugger(&self) -> Traps {
-        let debugger = self.inspection.debugger.as_ref().filter(|it| it.may_stop(self.pid(), self.tid()));
+        let debugger =
+            self.inspection.debugger.as_ref().filter(|debugger| debugger.may_stop(self.pid(), self.tid()));
         let pages =
             |&(start, length): &(Address, u64)| (start - start % PAGE..start + length).step_by(PAGE as usize);
         debugger.map_or_else(Traps::default, |debugger| Traps {

@@ -68,8 +68,10 @@ impl Kernel {
     pub(super) fn local_storage(&self, tid: Pid, entry: Address) -> Option<Address> {
         let thread = self.threads.get(&tid)?;
         let earlier = self.modules_of(thread.pid).into_iter().take_while(|module| module.entry != entry);
+        // The modules that have thread-local variables are numbered from 1.
         let number = 1 + earlier.filter_map(|module| segment(&*module.file?, PT_TLS)).count() as u64;
         let word = |base: Address, offset| self.memory.peek::<Address>(base.wrapping_add(offset)).ok();
+        // The second word of the thread's control block points to its table of blocks.
         let table = word(thread.context.fs, 8)?;
         // In glibc, each item has two words. In musl, the second word is already the first block.
         let item_size = if word(table, 8)? == 0 { 16 } else { 8 };
@@ -87,8 +89,9 @@ impl Kernel {
         Some(functions.map(|function| base.wrapping_add(function.start)).collect())
     }
 
+    /// The head of the linker's list. It is the second word of the `r_debug` to which the tag `DT_DEBUG` points.
     fn first_module(&self, pid: Pid) -> Option<Address> {
-        let addresses = (self.segment_address(pid, PT_DYNAMIC)?..Address::MAX).step_by(16);
+        let addresses = (self.segment_address(pid, PT_DYNAMIC)?..Address::MAX).step_by(size_of::<[u64; 2]>());
         let mut tags =
             addresses.map_while(|at| self.memory.peek::<[u64; 2]>(at).ok().filter(|[tag, _]| *tag != 0));
         let [_, debug] = tags.find(|[tag, _]| *tag == DT_DEBUG as u64)?;

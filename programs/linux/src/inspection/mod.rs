@@ -67,7 +67,10 @@ impl Kernel {
     pub(crate) fn finish_order(&mut self) -> Option<Handover> {
         let due = self.inspection.halts.iter().enumerate().find_map(|(position, halt)| {
             let Trigger::Now(wanted) = halt.trigger else { return None };
-            let process = self.processes.get(&halt.pid).filter(|_| self.applies_to(halt, halt.pid))?;
+            let process = self.processes.get(&halt.pid)?;
+            if !self.applies_to(halt, halt.pid) {
+                return None;
+            }
             let tid = *process.threads.get(&wanted).or(process.threads.first())?;
             let is_loaded = !matches!(self.threads[&tid].preparation, Some(Preparation::Load(_)));
             is_loaded.then_some((position, process.space, tid))
@@ -115,8 +118,10 @@ impl Kernel {
                 Pace::UntilTrap => cpu::run(&mut self.thread_mut().context),
                 Pace::OneInstruction => cpu::step(&mut self.thread_mut().context),
             };
-            if !matches!(trap, Trap::Fault(fault) if fault.is_breakpoint() && self.on_marked_block()) {
-                return trap;
+            match trap {
+                // The breakpoint only measures coverage, so the thread goes on.
+                Trap::Fault(fault) if fault.is_breakpoint() && self.on_marked_block() => {}
+                _ => return trap,
             }
         }
     }
@@ -148,17 +153,17 @@ impl Kernel {
         }
         let pid = self.pid();
         let thread = self.tid();
-        let number = self.thread().context.registers.rax;
+        let call_number = self.thread().context.registers.rax;
         let program = String::from_utf8_lossy(&self.processes[&pid].program);
         let all = &mut self.inspection.activities;
-        let position =
-            all.iter().position(|it| it.pid == pid && it.program == program).unwrap_or_else(|| {
-                all.push(Activity { pid, program: program.into_owned(), thread, calls: 0, has_bound: false });
-                all.len() - 1
-            });
+        let known = all.iter().position(|activity| activity.pid == pid && activity.program == program);
+        let position = known.unwrap_or_else(|| {
+            all.push(Activity { pid, program: program.into_owned(), thread, calls: 0, has_bound: false });
+            all.len() - 1
+        });
         if let Trap::Call = trap {
             all[position].calls += 1;
-            all[position].has_bound |= number == libc::SYS_bind as u64;
+            all[position].has_bound |= call_number == libc::SYS_bind as u64;
         }
     }
 
@@ -199,6 +204,7 @@ impl Kernel {
         if crash.is_some() && self.is_debugged() {
             self.report_stop(Cause::End(crash));
         }
+        // This is the last chance for the process's remaining halts, whatever their triggers.
         self.halt_if(Cause::End(crash), |_| true);
         if self.is_debugged() {
             self.end_debugging("The process has ended.", exit);

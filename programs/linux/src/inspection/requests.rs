@@ -15,7 +15,11 @@ const FEATURES: &str = "PacketSize=8000;QStartNoAckMode+;swbreak+;vContSupported
 const TARGET: &str = "<target><architecture>i386:x86-64</architecture><osabi>GNU/Linux</osabi></target>";
 
 /// The size limit for a watchpoint, whose bytes are compared at every trap.
-const LARGEST_WATCHPOINT: u64 = 64 << 10;
+const WATCHPOINT_BYTES_MAX: u64 = 64 << 10;
+
+// The types of points in `Z` and `z` requests.
+const BREAKPOINT: u64 = 0;
+const WRITE_WATCHPOINT: u64 = 2;
 
 impl Kernel {
     /// Answers requests until gdb resumes the process. If gdb disconnects, the process continues without a debugger.
@@ -46,11 +50,14 @@ impl Kernel {
         for action in actions.split(';') {
             let named = action.split_once(':').and_then(|(_, id)| self.thread_named(debugger, id));
             match (named, &mut debugger.resumed) {
-                (Some(tid), Some(resumed)) => _ = resumed.insert(tid),
+                (Some(tid), Some(resumed)) => {
+                    resumed.insert(tid);
+                }
+                // An action without a thread applies to all of them.
                 (_, resumed) => *resumed = None,
             }
             if action.starts_with(['s', 'S']) {
-                let tid = named.unwrap_or(debugger.stop.0);
+                let tid = named.unwrap_or(debugger.stopped_thread);
                 debugger.stepping.insert(tid, Some(self.threads[&tid].context.registers.rip));
             }
         }
@@ -62,52 +69,67 @@ impl Kernel {
             ("?", _) => return Some(debugger.stop_packet()),
             ("v", "Cont?") => return Some("vCont;c;C;s;S".into()),
             ("q", query) => return self.query(debugger, query),
+            // Read the registers.
             ("g", _) => {
                 let context = &self.threads[&debugger.selected].context;
                 return Some(const_hex::encode(registers::for_gdb(context)));
             }
+            // Read memory.
             ("m", place) => {
                 let [address, length] = numbers(place)?;
-                // gdb asks again for the rest, which may not be mapped.
+                // Stop at the end of the page, because the next one may not be mapped. gdb asks again for the rest.
                 return Some(const_hex::encode(self.bytes_at(address, length.min(PAGE - address % PAGE))?));
             }
             ("Q", "StartNoAckMode") => debugger.packets.acknowledges = false,
+            // Select a thread.
             ("H", choice) => {
                 let named = choice.strip_prefix('g').and_then(|id| self.thread_named(debugger, id));
                 debugger.selected = named.unwrap_or(debugger.selected);
             }
-            ("T", id) => _ = self.thread_named(debugger, id)?,
+            // Ask whether a thread is alive.
+            ("T", id) => {
+                self.thread_named(debugger, id)?;
+            }
+            // Write the registers.
             ("G", bytes) => {
                 // Only the thread that runs next may be changed. Any other thread's registers hold the arguments of a
                 // pending call.
-                let (tid, cause) = debugger.stop;
-                let runs_next =
-                    tid == debugger.selected && !matches!(cause, Cause::BetweenSteps | Cause::End(_));
-                let thread = self.threads.get_mut(&tid).filter(|_| runs_next)?;
+                let runs_next = debugger.selected == debugger.stopped_thread
+                    && !matches!(debugger.stop_cause, Cause::BetweenSteps | Cause::End(_));
+                if !runs_next {
+                    return None;
+                }
+                let thread = self.threads.get_mut(&debugger.stopped_thread)?;
                 registers::set_from_gdb(&mut thread.context, &const_hex::decode(bytes).ok()?)?;
             }
+            // Write memory.
             ("M", write) => {
                 let (place, bytes) = write.split_once(':')?;
                 let [address, _] = numbers(place)?;
                 self.memory.poke(address, &const_hex::decode(bytes).ok()?).ok()?;
             }
-            // `Z` inserts and `z` removes. Type 0 is a breakpoint, and type 2 is a write watchpoint.
+            // `Z` inserts and `z` removes.
             (change @ ("Z" | "z"), point) => match (change, numbers(point)?) {
-                ("Z", [0, address, _]) => {
+                ("Z", [BREAKPOINT, address, _]) => {
+                    // Rewrite the byte unchanged, to check that a breakpoint can be set there.
                     let mut byte = [0];
                     pages::read_protected(address, &mut byte)
                         .and_then(|()| pages::write_protected(address, &byte))
                         .ok()?;
                     debugger.breakpoints.insert(address);
                 }
-                ("Z", [2, address, length]) => {
-                    if LARGEST_WATCHPOINT < length || !self.can_watch(address) {
+                ("Z", [WRITE_WATCHPOINT, address, length]) => {
+                    if WATCHPOINT_BYTES_MAX < length || !self.can_watch(address) {
                         return None;
                     }
                     debugger.watchpoints.insert((address, length), self.bytes_at(address, length)?);
                 }
-                (_, [0, address, _]) => _ = debugger.breakpoints.remove(&address),
-                (_, [2, address, length]) => _ = debugger.watchpoints.remove(&(address, length)),
+                (_, [BREAKPOINT, address, _]) => {
+                    debugger.breakpoints.remove(&address);
+                }
+                (_, [WRITE_WATCHPOINT, address, length]) => {
+                    debugger.watchpoints.remove(&(address, length));
+                }
                 _ => return Some(String::new()),
             },
             _ => return Some(String::new()),
@@ -120,7 +142,7 @@ impl Kernel {
             ("Supported", _) => FEATURES.into(),
             // This answer makes gdb detach when it quits, instead of killing the process.
             ("Attached", _) => "1".into(),
-            ("C", _) => format!("QC{:x}", debugger.stop.0),
+            ("C", _) => format!("QC{:x}", debugger.stopped_thread),
             ("GetTLSAddr", place) => {
                 let [tid, offset, module] = numbers(place)?;
                 format!("{:x}", self.local_storage(tid as Pid, module)?.wrapping_add(offset))
