@@ -75,7 +75,10 @@ impl Memory {
     /// The guarded page that contains this address.
     pub(crate) fn code_page(&self, address: Address) -> Option<CodePage> {
         let Breakpoints { guarded, page_count, .. } = &self.space().layout.breakpoints;
-        let (start, mapping) = guarded.get(&address).and_then(|_| self.mapping_at(address))?;
+        if !guarded.contains(&address) {
+            return None;
+        }
+        let (start, mapping) = self.mapping_at(address)?;
         let address = address - address % PAGE;
         let mapping_pages = (mapping.end - start) / PAGE;
         let file = mapping.file.clone()?;
@@ -98,13 +101,14 @@ impl Memory {
         if !addresses.is_empty() {
             protect(page..page + PAGE, PROT_READ | PROT_WRITE);
         }
-        let replace = |address: &Address| {
+        let mut replaced = Vec::with_capacity(addresses.len());
+        for address in addresses {
             let mut byte = [0];
             pages::read(*address, &mut byte);
             pages::write(*address, &[INT3]);
-            (*address, byte[0])
-        };
-        self.space_mut().layout.breakpoints.open.insert(page, addresses.iter().map(replace).collect());
+            replaced.push((*address, byte[0]));
+        }
+        self.space_mut().layout.breakpoints.open.insert(page, replaced);
         protect(page..page + PAGE, if addresses.is_empty() { CODE } else { PROT_EXEC });
     }
 
@@ -174,7 +178,10 @@ impl Breakpoints {
     pub(super) fn read(&self, start: Address, bytes: &mut [u8]) -> usize {
         let range = start - start % PAGE..start.saturating_add(bytes.len() as u64);
         let changed = self.open.range(range).filter(|(_, replaced)| !replaced.is_empty());
-        changed.clone().for_each(|(page, _)| protect(*page..page + PAGE, CODE));
+        // These pages may be execute-only, so make them readable for the moment.
+        for (page, _) in changed.clone() {
+            protect(*page..page + PAGE, CODE);
+        }
         let count = pages::read(start, bytes);
         for (page, replaced) in changed {
             protect(*page..page + PAGE, PROT_EXEC);

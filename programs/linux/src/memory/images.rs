@@ -17,7 +17,7 @@ use std::ops::Range;
 use std::os::unix::fs::FileExt;
 
 /// A search for written pages in a larger space would take longer than most starts.
-const LARGEST_SEARCH: u64 = 64 << 30;
+const SEARCHED_BYTES_MAX: u64 = 64 << 30;
 /// How many entries of the page table are read at once.
 const PAGES_PER_READ: u64 = 8 << 10;
 
@@ -34,8 +34,9 @@ impl Memory {
         });
         let mut ids = Vec::from_iter(held.map(|(id, _)| *id));
         ids.sort_by_key(|id| self.mapped_size(*id));
-        let is_small = ids.iter().rev().skip(1).all(|id| self.mapped_size(*id) <= LARGEST_SEARCH);
-        (is_small && !self.spaces.values().any(|space| space.layout.is_wiped_on_fork)).then_some(ids)
+        let is_small = ids.iter().rev().skip(1).all(|id| self.mapped_size(*id) <= SEARCHED_BYTES_MAX);
+        let fork_loses_pages = self.spaces.values().any(|space| space.layout.is_wiped_on_fork);
+        if is_small && !fork_loses_pages { Some(ids) } else { None }
     }
 
     /// Captures the current address space. If it will be forked, this includes only the pages that the checkpoint must
@@ -46,34 +47,35 @@ impl Memory {
         self.image_of(parts.filter(|(_, mapping)| !is_forked || mapping.has_file_in_memory()), usize::MAX)
     }
 
-    /// Captures these parts of mappings. Fails if they contain more than `most` written pages.
+    /// Captures these parts of mappings. Fails if they contain more than `pages_max` written pages.
     pub(super) fn image_of<'a>(
         &self,
         parts: impl Iterator<Item = (Range<Address>, &'a Mapping)>,
-        most: usize,
+        pages_max: usize,
     ) -> Result<Image, Errno> {
         let table = PageTable::open()?;
         let mut image = Image::new();
         for (range, mapping) in parts.filter(|(_, mapping)| !mapping.is_shared) {
             let written = table.written_pages(&range)?;
-            if most < image.len() + written.len() {
+            if pages_max < image.len() + written.len() {
                 return Err(Errno::NOMEM);
             }
-            let may_be_hidden = !written.is_empty() && !mapping.is_own() && mapping.protection != PROT_READ;
-            if may_be_hidden {
+            let may_be_unreadable =
+                !written.is_empty() && !mapping.is_private_and_writable() && mapping.protection != PROT_READ;
+            if may_be_unreadable {
                 pages::protect(&range, mapping.protection | PROT_READ)?;
             }
             for page in written {
                 let mut bytes = vec![0; PAGE as usize].into_boxed_slice();
                 pages::read(page, &mut bytes);
-                // In an image, a page that was only read would turn into a used one.
+                // Leave out a page of zeros that was only read, because restoring it would make it a used one.
                 let is_unused =
                     self.tracks_usage && mapping.file.is_none() && !self.space().layout.used.contains(page);
                 if !is_unused || bytes.iter().any(|byte| *byte != 0) {
                     image.insert(page, bytes);
                 }
             }
-            if may_be_hidden {
+            if may_be_unreadable {
                 pages::protect(&range, mapping.protection)?;
                 self.space().layout.breakpoints.protect_again(&range);
             }
@@ -99,7 +101,9 @@ impl Memory {
             space.faults_at_search = None;
             let image = images.remove(id).unwrap_or_default();
             if *id == self.current {
-                for (range, mapping) in space.layout.map.parts().filter(|(_, it)| it.has_file_in_memory()) {
+                for (range, mapping) in
+                    space.layout.map.parts().filter(|(_, mapping)| mapping.has_file_in_memory())
+                {
                     space
                         .spare
                         .map_with(range.start, mapping, &image)

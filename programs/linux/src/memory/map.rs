@@ -54,8 +54,7 @@ impl Mapping {
         Self { end, protection, is_shared: false, file: None, offset: 0 }
     }
 
-    /// Whether the mapping is private and writable.
-    pub(super) fn is_own(&self) -> bool {
+    pub(super) fn is_private_and_writable(&self) -> bool {
         !self.is_shared && self.protection & libc::PROT_WRITE != 0
     }
 
@@ -81,6 +80,7 @@ impl Mapping {
         Self { offset: if self.file.is_some() { self.offset + length } else { 0 }, ..self.clone() }
     }
 
+    /// Whether `next` can be merged with this mapping, which has `length` bytes and ends where `next` begins.
     fn continues_in(&self, length: u64, next: &Self) -> bool {
         let place = |mapping: &Self| {
             (mapping.file.as_ref().map(|file| (file.inode, file.description)), mapping.offset)
@@ -123,9 +123,14 @@ impl Map {
 
     /// Whether all of `range` is mapped.
     pub(crate) fn covers(&self, range: &Range<Address>) -> bool {
-        let end =
-            self.within(range).try_fold(range.start, |end, (start, next)| (start <= end).then_some(next.end));
-        end.is_some_and(|end| range.end <= end)
+        let mut covered_end = range.start;
+        for (start, mapping) in self.within(range) {
+            if covered_end < start {
+                return false;
+            }
+            covered_end = mapping.end;
+        }
+        range.end <= covered_end
     }
 
     /// The first address in `area` that is a multiple of `alignment` and has `length` free bytes.
@@ -169,7 +174,8 @@ impl Map {
     fn merge_at(&mut self, address: Address) {
         let mut neighbours = self.0.range_mut(..=address).rev();
         if let (Some((&next_start, next)), Some((start, mapping))) = (neighbours.next(), neighbours.next())
-            && (mapping.end, next_start) == (address, address)
+            && mapping.end == address
+            && next_start == address
             && mapping.continues_in(address - start, next)
         {
             mapping.end = next.end;

@@ -15,9 +15,12 @@ use std::ops::Range;
 const PROTECTIONS: i32 = PROT_READ | PROT_WRITE | PROT_EXEC;
 /// The end of Linux's address space.
 const LINUX_END: Address = 1 << 47;
+/// The addresses to which `brk` can move the end of the heap.
+const HEAP_AREA: Range<Address> = HEAP_START..HEAP_START + (1 << 40);
+/// Where Linux puts a mapping with `MAP_32BIT`.
+const AREA_OF_32_BITS: Range<Address> = 1 << 30..1 << 31;
 
-/// Rounds up to whole pages.
-fn whole(length: u64) -> Result<u64> {
+fn round_up_to_pages(length: u64) -> Result<u64> {
     if length < LINUX_END { Ok(length.next_multiple_of(PAGE)) } else { Err(Errno::NOMEM.into()) }
 }
 
@@ -25,7 +28,7 @@ pub(super) fn pages_from(address: Address, length: u64) -> Result<Range<Address>
     if !address.is_multiple_of(PAGE) {
         return Err(Errno::INVAL.into());
     }
-    Ok(address..address.checked_add(whole(length)?).ok_or(Errno::NOMEM)?)
+    Ok(address..address.checked_add(round_up_to_pages(length)?).ok_or(Errno::NOMEM)?)
 }
 
 /// Fails unless `RLIMIT_AS` allows `growth` more bytes.
@@ -39,14 +42,13 @@ fn check_address_limit(kernel: &Kernel, growth: u64) -> Result<()> {
 
 pub(crate) fn brk(kernel: &mut Kernel, address: Address) -> Outcome {
     let current = kernel.memory.space().layout.heap_end;
-    if !(HEAP_START..HEAP_START + (1 << 40)).contains(&address)
-        || check_address_limit(kernel, address.saturating_sub(current)).is_err()
+    if !HEAP_AREA.contains(&address) || check_address_limit(kernel, address.saturating_sub(current)).is_err()
     {
         return Ok(current);
     }
     let memory = &mut kernel.memory;
-    let old = whole(current)?;
-    let new = whole(address)?;
+    let old = round_up_to_pages(current)?;
+    let new = round_up_to_pages(address)?;
     if new <= old {
         memory.unmap(new..old)?;
     } else if memory.space().layout.map.is_free(&(old..new)) {
@@ -87,21 +89,21 @@ pub(crate) fn mmap(
     } else if file.is_some() && offset.checked_add(length).is_none_or(|end| (i64::MAX as u64) < end) {
         return Err(Errno::OVERFLOW.into());
     }
-    let length = whole(length)?;
+    let length = round_up_to_pages(length)?;
     let start =
         place(&mut kernel.memory, address, length, flags).map_err(|stop| kernel.blame_sanitizer(stop))?;
     let replaced = kernel.memory.space().layout.map.within(&(start..start + length));
-    let replaced: u64 = replaced.map(|(first, old)| old.end.min(start + length) - first.max(start)).sum();
-    check_address_limit(kernel, length - replaced)?;
+    let replaced_bytes: u64 =
+        replaced.map(|(old_start, old)| old.end.min(start + length) - old_start.max(start)).sum();
+    check_address_limit(kernel, length - replaced_bytes)?;
+    let reserves_memory = file.is_none() && protection & PROT_WRITE != 0 && flags & libc::MAP_NORESERVE == 0;
     // Linux would refuse this allocation, but allow it, because a program's defaults may be meant for a larger machine.
-    if MEMORY_SIZE < length
-        && file.is_none()
-        && protection & PROT_WRITE != 0
-        && flags & libc::MAP_NORESERVE == 0
-    {
+    if reserves_memory && MEMORY_SIZE < length {
         kernel.does_without("the refusal of an allocation beyond the size of the memory");
     }
-    if let Some(file) = file.as_ref().filter(|_| protection & PROT_EXEC != 0) {
+    if let Some(file) = &file
+        && protection & PROT_EXEC != 0
+    {
         kernel.note_library(file);
     }
     let offset = if file.is_some() { offset } else { 0 };
@@ -120,9 +122,10 @@ pub(crate) fn mmap(
 pub(super) fn place(memory: &mut Memory, hint: Address, length: u64, flags: i32) -> Result<Address> {
     if flags & (libc::MAP_FIXED | libc::MAP_FIXED_NOREPLACE) != 0 {
         let range = pages_from(hint, length)?;
-        if flags & libc::MAP_FIXED_NOREPLACE != 0 && !memory.space().layout.map.is_free(&range) {
+        let may_replace = flags & libc::MAP_FIXED_NOREPLACE == 0;
+        if !may_replace && !memory.space().layout.map.is_free(&range) {
             return Err(Errno::EXIST.into());
-        } else if flags & libc::MAP_FIXED_NOREPLACE == 0
+        } else if may_replace
             && (MAPPABLE[0].end..LINUX_END).contains(&range.end)
             && !pages::is_mappable(&range)
         {
@@ -138,7 +141,7 @@ pub(super) fn place(memory: &mut Memory, hint: Address, length: u64, flags: i32)
     {
         Ok(hint)
     } else if flags & libc::MAP_32BIT != 0 {
-        Ok(memory.space().layout.map.find_gap(1 << 30..1 << 31, length, PAGE).ok_or(Errno::NOMEM)?)
+        Ok(memory.space().layout.map.find_gap(AREA_OF_32_BITS, length, PAGE).ok_or(Errno::NOMEM)?)
     } else {
         memory.find_gap(length, PAGE)
     }
@@ -174,13 +177,14 @@ pub(crate) fn mremap(
 ) -> Outcome {
     let may_move = flags & libc::MREMAP_MAYMOVE != 0;
     let is_fixed = flags & libc::MREMAP_FIXED != 0;
-    if flags & !(libc::MREMAP_MAYMOVE | libc::MREMAP_FIXED) != 0 || is_fixed && !may_move || new_length == 0 {
+    let has_unknown_flags = flags & !(libc::MREMAP_MAYMOVE | libc::MREMAP_FIXED) != 0;
+    if has_unknown_flags || (is_fixed && !may_move) || new_length == 0 {
         return Err(Errno::INVAL.into());
     }
     check_address_limit(kernel, new_length.saturating_sub(length))?;
     let memory = &mut kernel.memory;
     let old = pages_from(address, length)?;
-    let new_length = whole(new_length)?;
+    let new_length = round_up_to_pages(new_length)?;
     let (start, mapping) = memory.mapping_at(address).ok_or(Errno::FAULT)?;
     let mapping = mapping.after(address - start);
     let in_place = address..address + new_length;
@@ -204,7 +208,8 @@ pub(crate) fn mremap(
     } else {
         return Err(Errno::NOMEM.into());
     };
-    if is_fixed && new.start < old.end && old.start < new.end {
+    let overlaps_old = new.start < old.end && old.start < new.end;
+    if is_fixed && overlaps_old {
         return Err(Errno::INVAL.into());
     }
     move_mapping(memory, old, new.start, Mapping { end: new.end, ..mapping }).map_err(refused)?;
@@ -224,7 +229,7 @@ fn move_mapping(
     memory.space_mut().spare.forget(&old);
     memory.space_mut().spare.forget(&new);
     if start == old.start {
-        // Spare zeros may be in the way.
+        // Make room to grow in place, because spare zeros may be mapped there.
         pages::unmap(&(old.end..new.end))?;
     }
     // Linux moves only a single real mapping, and a watched file's written pages split theirs, so rejoin them.
@@ -264,7 +269,9 @@ pub(crate) fn madvise(kernel: &mut Kernel, address: Address, length: u64, advice
     if !range.is_empty() && !map.covers(&range) {
         return Err(Errno::NOMEM.into());
     }
-    if let Some(advice) = real_advice.filter(|_| !range.is_empty()) {
+    if let Some(advice) = real_advice
+        && !range.is_empty()
+    {
         kernel.memory.space_mut().layout.breakpoints.release(&range);
         kernel.memory.note_change(&range);
         kernel.memory.space_mut().spare.forget(&range);

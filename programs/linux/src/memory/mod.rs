@@ -78,13 +78,16 @@ impl Memory {
 
     /// Like `read`, but returns `None` for a null pointer.
     pub(crate) fn read_optional<T: Pod>(&mut self, address: Address) -> Result<Option<T>> {
-        (address != 0).then(|| self.read(address)).transpose()
+        if address == 0 { Ok(None) } else { self.read(address).map(Some) }
     }
 
     pub(crate) fn read_array<T: Pod>(&mut self, address: Address, count: usize) -> Result<Vec<T>> {
-        // A wild count must not exhaust the kernel's heap.
+        // Check a large range before allocating for it, so that a wild count can't exhaust the kernel's heap.
+        const UNCHECKED_BYTES_MAX: u64 = 1 << 20;
         let length = (count as u64).saturating_mul(size_of::<T>() as u64);
-        if 1 << 20 < length && !self.space().layout.map.covers(&(address..address.saturating_add(length))) {
+        if UNCHECKED_BYTES_MAX < length
+            && !self.space().layout.map.covers(&(address..address.saturating_add(length)))
+        {
             return Err(Errno::FAULT.into());
         }
         let mut items = vec![T::zeroed(); count];
@@ -129,12 +132,13 @@ impl Memory {
     }
 
     pub(crate) fn peek_string(&self, address: Address, limit: usize) -> Result<Vec<u8>> {
+        const PIECE_SIZE: usize = 256;
         let mut string = Vec::new();
         while string.len() < limit {
             let start = address.saturating_add(string.len() as u64);
-            let mut piece = [0; 256];
-            // No piece crosses the end of a page, because the next one may be unmapped.
-            let piece = &mut piece[start as usize % 256..];
+            let mut piece = [0; PIECE_SIZE];
+            // End each piece at a multiple of its size, so that it doesn't reach into a page that may be unmapped.
+            let piece = &mut piece[start as usize % PIECE_SIZE..];
             self.peek_into(start, piece)?;
             let end = memchr::memchr(0, piece);
             string.extend_from_slice(&piece[..end.unwrap_or(piece.len())]);
@@ -161,13 +165,13 @@ impl Memory {
 
     /// Writes without affecting the fingerprint.
     pub(crate) fn poke(&mut self, address: Address, bytes: &[u8]) -> Result<()> {
-        let mut done = pages::write(address, bytes);
-        while done < bytes.len() {
-            let next = address + done as u64;
+        let mut written_bytes = pages::write(address, bytes);
+        while written_bytes < bytes.len() {
+            let next = address + written_bytes as u64;
             if !self.allow_watched_write(next) {
                 return Err(Errno::FAULT.into());
             }
-            done += pages::write(next, &bytes[done..]);
+            written_bytes += pages::write(next, &bytes[written_bytes..]);
         }
         Ok(())
     }

@@ -21,7 +21,7 @@ const KEPT_PAGES_MAX: usize = 16 << 10;
 /// The limit on written pages in a space that is copied instead of forked.
 const COPIED_PAGES_MAX: usize = 2 << 10;
 
-const ALLOWED: &str = "the real machine has allowed the same mapping before";
+const WAS_ALLOWED_BEFORE: &str = "the real machine has allowed the same mapping before";
 
 /// Identifies the spaces that descend from one load of a program, through forks and snapshots.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -59,7 +59,7 @@ impl Snapshot {
 impl Remains {
     pub(super) fn unmap_files_of_node(&mut self) {
         for range in self.of_node.drain(..) {
-            pages::unmap(&range).expect(ALLOWED);
+            pages::unmap(&range).expect(WAS_ALLOWED_BEFORE);
             self.changes.remove(range);
         }
     }
@@ -91,6 +91,7 @@ impl Memory {
 
     /// Captures the current space. Returns `None` if the real machine doesn't show which pages were written.
     pub(crate) fn take_snapshot(&mut self) -> Option<Snapshot> {
+        // Start a family if the space has none, so that the snapshot belongs to one.
         self.family();
         self.find_used_pages();
         let image = self.image_of(self.space().layout.map.parts(), usize::MAX).ok()?;
@@ -107,10 +108,15 @@ impl Memory {
     pub(super) fn copy_into_remains(&mut self) -> Option<SpaceId> {
         let family = self.family();
         let layout = &self.space().layout;
-        let id = self.unused_space(Some(family)).filter(|_| can_be_reused(layout))?;
+        let id = self.unused_space(Some(family))?;
+        if !can_be_reused(layout) {
+            return None;
+        }
         let common = self.spaces[&id].remains.as_ref()?.in_common_with(layout);
+        // Copy what the program may have written, and what the other real process doesn't have yet.
         let parts = layout.map.parts().flat_map(|(range, mapping)| {
-            let parts = if mapping.is_own() { vec![range] } else { common.gaps(&range).collect() };
+            let parts =
+                if mapping.is_private_and_writable() { vec![range] } else { common.gaps(&range).collect() };
             parts.into_iter().map(move |part| (part, mapping))
         });
         let image = self.image_of(parts, COPIED_PAGES_MAX).ok()?;
@@ -127,10 +133,13 @@ impl Memory {
         if self.tracks_usage {
             return None;
         }
-        let kept: usize =
-            self.spaces.values().flat_map(|space| &space.remains).map(|it| it.written.len()).sum();
+        let kept_pages: usize =
+            self.spaces.values().flat_map(|space| &space.remains).map(|remains| remains.written.len()).sum();
         let layout = &mut self.space_mut().layout;
-        let family = layout.family.filter(|_| can_be_reused(layout))?;
+        let family = layout.family?;
+        if !can_be_reused(layout) {
+            return None;
+        }
         layout.breakpoints.release(&MAPPABLE[0]);
         let changes = std::mem::take(&mut layout.changes);
         let mut remains =
@@ -142,25 +151,33 @@ impl Memory {
             }
             if mapping.is_watched() {
                 remains.changes.remove(range);
-            } else if mapping.is_own() {
+            } else if mapping.is_private_and_writable() {
                 remains.written.extend(table.written_pages(&range).ok()?);
-                remains.anonymous.extend(mapping.file.is_none().then_some(range));
+                if mapping.file.is_none() {
+                    remains.anonymous.insert(range);
+                }
             }
         }
-        (kept + remains.written.len() <= KEPT_PAGES_MAX).then_some(remains)
+        (kept_pages + remains.written.len() <= KEPT_PAGES_MAX).then_some(remains)
     }
 
     /// Gives the real process the layout of the current space, with the pages of an image.
     pub(super) fn realize(&mut self, image: &Image) {
-        let common =
-            self.space_mut().remains.take().map(|remains| self.clean(remains, image)).unwrap_or_default();
+        let common = match self.space_mut().remains.take() {
+            Some(remains) => self.clean(remains, image),
+            None => RangeSet::new(),
+        };
         let space = self.space_mut();
         for (range, mapping) in space.layout.map.parts() {
             for part in common.gaps(&range) {
                 let mapping = Mapping { end: part.end, ..mapping.after(part.start - range.start) };
-                space.spare.map_with(part.start, &mapping, image).expect(ALLOWED);
+                space.spare.map_with(part.start, &mapping, image).expect(WAS_ALLOWED_BEFORE);
             }
-            for part in common.overlapping(&range).filter(|_| mapping.is_own()) {
+            // The parts that stay mapped already have the right bytes, unless they are writable.
+            if !mapping.is_private_and_writable() {
+                continue;
+            }
+            for part in common.overlapping(&range) {
                 for (page, bytes) in image.range(overlap(part, &range)) {
                     pages::write(*page, bytes);
                 }
@@ -183,9 +200,9 @@ impl Memory {
             }
         }
         for range in MAPPABLE.iter().flat_map(|area| common.gaps(area)) {
-            spare.gaps(&range).for_each(|gap| pages::unmap(&gap).expect(ALLOWED));
+            spare.gaps(&range).for_each(|gap| pages::unmap(&gap).expect(WAS_ALLOWED_BEFORE));
         }
-        spare.iter().for_each(|range| pages::protect(range, PROT_NONE).expect(ALLOWED));
+        spare.iter().for_each(|range| pages::protect(range, PROT_NONE).expect(WAS_ALLOWED_BEFORE));
         space.spare = SpareZeros(spare);
         common
     }
@@ -235,7 +252,7 @@ impl SpareZeros {
 }
 
 fn can_be_reused(layout: &Layout) -> bool {
-    let writable = layout.map.parts().filter(|(_, mapping)| mapping.is_own());
+    let writable = layout.map.parts().filter(|(_, mapping)| mapping.is_private_and_writable());
     !layout.is_wiped_on_fork
         && writable.map(|(range, _)| range.end - range.start).sum::<u64>() <= WRITABLE_BYTES_MAX
 }
@@ -243,14 +260,15 @@ fn can_be_reused(layout: &Layout) -> bool {
 /// Restores the original contents of `page`, which is the first page of `mapping`.
 fn undo_writes(page: Address, mapping: &Mapping) {
     let mut bytes = [0; PAGE as usize];
-    match &mapping.file {
-        // The page must show later changes of the file again.
-        Some(file)
-            if !file.is_input || rustix::io::pread(&file.real, &mut bytes, mapping.offset).is_err() =>
-        {
-            pages::advise(&(page..page + PAGE), libc::MADV_DONTNEED).expect(ALLOWED);
-        }
-        _ => _ = pages::write(page, &bytes),
+    let has_original_bytes = match &mapping.file {
+        Some(file) => file.is_input && rustix::io::pread(&file.real, &mut bytes, mapping.offset).is_ok(),
+        None => true,
+    };
+    if has_original_bytes {
+        pages::write(page, &bytes);
+    } else {
+        // Drop the private copy, so that the page shows the file again, including its later changes.
+        pages::advise(&(page..page + PAGE), libc::MADV_DONTNEED).expect(WAS_ALLOWED_BEFORE);
     }
 }
 

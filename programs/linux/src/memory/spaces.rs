@@ -24,6 +24,8 @@ const MAPPING_AREA: Range<Address> = 0x4000_0000_0000..0x4f00_0000_0000;
 pub(crate) const STACK_TOP: Address = 0x4f80_0000_0000;
 /// How many unused real processes stay for later programs.
 const UNUSED_MAX: usize = 12;
+/// The inodes of anonymous files count up from here, far above those of named files.
+const ANONYMOUS_INODE_BASE: u64 = 1 << 62;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct SpaceId(u64);
@@ -132,8 +134,10 @@ impl Memory {
 
     /// A space for a new program, which must [`clear`](Self::clear) it first, or restore a snapshot of this family.
     pub(crate) fn new_space(&mut self, family: Option<Family>) -> SpaceId {
-        let oldest = || self.unused().next().filter(|_| UNUSED_MAX <= self.unused().count());
-        match self.unused_space(family).or_else(|| self.unused_space(None)).or_else(oldest) {
+        let empty = || self.unused_space(None);
+        // Give up another family's remains only if no more unused spaces may be kept.
+        let oldest = || if UNUSED_MAX <= self.unused().count() { self.unused().next() } else { None };
+        match self.unused_space(family).or_else(empty).or_else(oldest) {
             Some(id) => {
                 self.spaces.get_mut(&id).expect("it was just found").users = 1;
                 id
@@ -149,8 +153,9 @@ impl Memory {
 
     /// An unused space with the remains of `family`, or an empty one if `family` is `None`.
     pub(super) fn unused_space(&self, family: Option<Family>) -> Option<SpaceId> {
-        let fitting =
-            self.unused().filter(|id| self.spaces[id].remains.as_ref().map(|it| it.family) == family);
+        let fitting = self
+            .unused()
+            .filter(|id| self.spaces[id].remains.as_ref().map(|remains| remains.family) == family);
         // Prefer the current space, which needs no handover.
         fitting.min_by_key(|id| *id != self.current)
     }
@@ -228,10 +233,10 @@ impl Memory {
         }
         let own = self.space().turn;
         let next = self.spaces[&id].turn;
-        let is_spare =
+        let is_surplus =
             self.space().users == 0 && self.current != self.first && UNUSED_MAX < self.unused().count();
         let previous = std::mem::replace(&mut self.current, id);
-        if is_spare {
+        if is_surplus {
             self.spaces.remove(&previous);
             return Some(Handover::Leave { next });
         }
@@ -291,12 +296,14 @@ impl Memory {
         if !map.covers(&range) {
             return Err(Errno::NOMEM.into());
         }
-        let is_read_only =
-            |it: &Mapping| it.is_shared && it.file.as_ref().is_some_and(|file| file.is_read_only);
+        let is_read_only = |mapping: &Mapping| {
+            mapping.is_shared && mapping.file.as_ref().is_some_and(|file| file.is_read_only)
+        };
         if protection & libc::PROT_WRITE != 0 && map.within(&range).any(|(_, mapping)| is_read_only(mapping))
         {
             return Err(Errno::ACCESS.into());
         }
+        // After a failure, the remaining mappings go back into the map unchanged.
         let mut result = Ok(());
         for (start, old) in map.remove(&range) {
             let new = Mapping { protection, ..old.clone() };
@@ -319,8 +326,7 @@ impl Memory {
         let real = create.map_err(|error| unsupported(format!("real shared memory ({error})")))?;
         rustix::fs::ftruncate(&real, size).map_err(refused)?;
         self.anonymous_files += 1;
-        // This number is far above those of named files.
-        let inode = (1 << 62) + self.anonymous_files;
+        let inode = ANONYMOUS_INODE_BASE + self.anonymous_files;
         Ok(Rc::new(MappedFile {
             real: Rc::new(real),
             path: path.into(),
@@ -341,7 +347,10 @@ impl Memory {
         }
         let parts = self.space().layout.map.within(&range).filter_map(|(start, mapping)| {
             let part = start.max(range.start)..mapping.end.min(range.end);
-            let file = mapping.file.clone().filter(|_| mapping.is_shared)?;
+            if !mapping.is_shared {
+                return None;
+            }
+            let file = mapping.file.clone()?;
             Some((file, mapping.offset + part.start - start, part.end - part.start))
         });
         Ok(parts.collect())

@@ -117,7 +117,10 @@ impl Memory {
         let layout = &mut self.space_mut().layout;
         let mut table = None;
         for (start, mapping) in layout.map.within(range) {
-            if !mapping.is_own() || mapping.file.is_some() || LARGEST_MAPPING < mapping.end - start {
+            if !mapping.is_private_and_writable()
+                || mapping.file.is_some()
+                || LARGEST_MAPPING < mapping.end - start
+            {
                 continue;
             }
             let part = start.max(range.start)..mapping.end.min(range.end);
