@@ -16,6 +16,14 @@ pub(crate) struct Limit {
     pub(crate) hard: u64,
 }
 
+/// In a system call, this id stands for the calling process.
+const CALLER: Pid = 0;
+const NULL: Address = 0;
+const NICENESS_MAX: i32 = 19;
+const SIGNAL_MAX: u64 = 64;
+/// The size of a thread's name, including its null byte.
+const NAME_SIZE: usize = 16;
+
 /// The unenforced limits for which a program may expect a signal or an error.
 const IGNORED_LIMITS: [(usize, &str); 4] = [
     (libc::RLIMIT_CPU as usize, "`RLIMIT_CPU`"),
@@ -65,11 +73,11 @@ pub(super) fn initial_limits() -> [Limit; 16] {
 }
 
 pub(crate) fn getrlimit(kernel: &mut Kernel, resource: u32, old: Address) -> Outcome {
-    if old == 0 { Err(Errno::FAULT.into()) } else { prlimit(kernel, 0, resource, 0, old) }
+    if old == NULL { Err(Errno::FAULT.into()) } else { prlimit(kernel, CALLER, resource, NULL, old) }
 }
 
 pub(crate) fn setrlimit(kernel: &mut Kernel, resource: u32, new: Address) -> Outcome {
-    if new == 0 { Err(Errno::FAULT.into()) } else { prlimit(kernel, 0, resource, new, 0) }
+    if new == NULL { Err(Errno::FAULT.into()) } else { prlimit(kernel, CALLER, resource, new, NULL) }
 }
 
 pub(crate) fn prlimit(kernel: &mut Kernel, pid: Pid, resource: u32, new: Address, old: Address) -> Outcome {
@@ -84,7 +92,8 @@ pub(crate) fn prlimit(kernel: &mut Kernel, pid: Pid, resource: u32, new: Address
             );
         }
         Some(new) if limit.hard < new.hard => return Err(Errno::PERM.into()),
-        _ => *limit = new.unwrap_or(previous),
+        Some(new) => *limit = new,
+        None => {}
     }
     if limit.soft < previous.soft
         && let Some((_, name)) = IGNORED_LIMITS.iter().find(|(ignored, _)| *ignored == resource as usize)
@@ -108,7 +117,7 @@ pub(crate) fn getppid(kernel: &mut Kernel) -> Outcome {
 }
 
 pub(crate) fn getpgrp(kernel: &mut Kernel) -> Outcome {
-    getpgid(kernel, 0)
+    getpgid(kernel, CALLER)
 }
 
 pub(crate) fn getpgid(kernel: &mut Kernel, pid: Pid) -> Outcome {
@@ -126,8 +135,11 @@ pub(crate) fn setpgid(kernel: &mut Kernel, pid: Pid, group: Pid) -> Outcome {
     if pid != kernel.pid() && process.parent != kernel.pid() {
         return Err(Errno::SRCH.into());
     }
-    let exists = kernel.processes.values().any(|other| (other.group, other.session) == (group, session));
-    if process.session != session || pid == session || group != pid && !exists {
+    let group_exists =
+        kernel.processes.values().any(|other| other.group == group && other.session == session);
+    let joins_missing_group = group != pid && !group_exists;
+    let leads_session = pid == session;
+    if process.session != session || leads_session || joins_missing_group {
         return Err(Errno::PERM.into());
     }
     kernel.find_process_mut(pid)?.group = group;
@@ -160,14 +172,20 @@ pub(crate) fn setpriority(kernel: &mut Kernel, kind: u32, id: Pid, niceness: i32
     if niceness < 0 {
         return Err(Errno::ACCESS.into());
     }
-    process.niceness = niceness.min(19);
+    process.niceness = niceness.min(NICENESS_MAX);
     Ok(0)
 }
 
-/// The process that a priority call refers to. The calling process, 0, stands in for a group or a user.
+/// The process that a priority call refers to. The calling process stands in for a group or a user.
 fn process_of_priority(kind: u32, id: Pid) -> Result<Pid, Errno> {
-    // The kinds are `PRIO_PROCESS`, `PRIO_PGRP` and `PRIO_USER`.
-    [id, 0, 0].get(kind as usize).copied().ok_or(Errno::INVAL)
+    const PRIO_PROCESS: u32 = 0;
+    const PRIO_PGRP: u32 = 1;
+    const PRIO_USER: u32 = 2;
+    match kind {
+        PRIO_PROCESS => Ok(id),
+        PRIO_PGRP | PRIO_USER => Ok(CALLER),
+        _ => Err(Errno::INVAL),
+    }
 }
 
 pub(crate) fn set_tid_address(kernel: &mut Kernel, address: Address) -> Outcome {
@@ -180,9 +198,10 @@ pub(crate) fn arch_prctl(kernel: &mut Kernel, operation: i32, address: Address) 
     const SET_FS: i32 = 0x1002;
     const GET_FS: i32 = 0x1003;
     const GET_GS: i32 = 0x1004;
+    const USER_ADDRESS_BITS: u32 = 47;
     let Context { fs, gs, .. } = kernel.thread().context;
     match operation {
-        SET_FS | SET_GS if address >> 47 != 0 => return Err(Errno::PERM.into()),
+        SET_FS | SET_GS if address >> USER_ADDRESS_BITS != 0 => return Err(Errno::PERM.into()),
         SET_FS => kernel.thread_mut().context.fs = address,
         GET_FS => kernel.memory.write(address, &fs)?,
         GET_GS => kernel.memory.write(address, &gs)?,
@@ -192,9 +211,10 @@ pub(crate) fn arch_prctl(kernel: &mut Kernel, operation: i32, address: Address) 
     Ok(0)
 }
 
-pub(super) fn thread_name(text: &[u8]) -> [u8; 16] {
-    let mut name = [0; 16];
-    name.iter_mut().zip(text.iter().take(15)).for_each(|(place, byte)| *place = *byte);
+pub(super) fn thread_name(text: &[u8]) -> [u8; NAME_SIZE] {
+    let mut name = [0; NAME_SIZE];
+    let length = text.len().min(NAME_SIZE - 1);
+    name[..length].copy_from_slice(&text[..length]);
     name
 }
 
@@ -215,12 +235,15 @@ pub(crate) fn prctl(kernel: &mut Kernel, operation: i32, value: u64) -> Outcome 
     let orphan_signal = kernel.process().orphan_signal;
     match operation {
         libc::PR_SET_NAME => {
-            let text =
-                kernel.memory.read_string(value, 16).or_else(|_| kernel.memory.read_bytes(value, 15))?;
+            // A name that is too long is cut.
+            let text = kernel
+                .memory
+                .read_string(value, NAME_SIZE)
+                .or_else(|_| kernel.memory.read_bytes(value, NAME_SIZE - 1))?;
             kernel.thread_mut().name = thread_name(&text);
         }
         libc::PR_GET_NAME => kernel.memory.write(value, &name)?,
-        libc::PR_SET_PDEATHSIG if value <= 64 => kernel.process_mut().orphan_signal = value as i32,
+        libc::PR_SET_PDEATHSIG if value <= SIGNAL_MAX => kernel.process_mut().orphan_signal = value as i32,
         libc::PR_GET_PDEATHSIG => kernel.memory.write(value, &orphan_signal)?,
         libc::PR_SET_CHILD_SUBREAPER => kernel.process_mut().is_subreaper = value != 0,
         libc::PR_GET_CHILD_SUBREAPER => {

@@ -130,11 +130,16 @@ impl Kernel {
 }
 
 pub(crate) fn fork(kernel: &mut Kernel) -> Outcome {
-    clone(kernel, libc::SIGCHLD, 0, 0, 0, 0)
+    clone_without_addresses(kernel, libc::SIGCHLD)
 }
 
 pub(crate) fn vfork(kernel: &mut Kernel) -> Outcome {
-    clone(kernel, CLONE_VM | CLONE_VFORK | libc::SIGCHLD, 0, 0, 0, 0)
+    clone_without_addresses(kernel, CLONE_VM | CLONE_VFORK | libc::SIGCHLD)
+}
+
+fn clone_without_addresses(kernel: &mut Kernel, flags: i32) -> Outcome {
+    const NULL: Address = 0;
+    clone(kernel, flags, NULL, NULL, NULL, NULL)
 }
 
 pub(crate) fn clone(
@@ -158,6 +163,7 @@ pub(crate) fn clone(
         child.name = parent.name;
         child.scheduling = parent.scheduling;
         child.signals = parent.signals.of_child(has(CLONE_VM) && !has(CLONE_VFORK));
+        // In the child, the call returns 0.
         child.context.registers.rax = 0;
         if stack != 0 {
             child.context.registers.rsp = stack;
@@ -175,6 +181,7 @@ pub(crate) fn clone(
             kernel.fork_process(tid, flags);
         }
         kernel.add_thread(tid, child);
+        // Remember the child for later attempts, which follow if the parent has to wait.
         kernel.attempt_mut().progress = tid as u64;
     }
     let child = kernel.attempt().progress;
@@ -189,7 +196,10 @@ fn check_flags(kernel: &mut Kernel, flags: i32) -> Result<()> {
     const NAMESPACES: i32 = 0x7e02_0000;
     const SHARED_BY_THREADS: i32 = CLONE_FILES | CLONE_FS | CLONE_SIGHAND;
     let has = |flag| flags & flag != 0;
-    if has(CLONE_THREAD) && !has(CLONE_SIGHAND) || has(CLONE_SIGHAND) && !has(CLONE_VM) {
+    let lacks_required_flag =
+        (has(CLONE_THREAD) && !has(CLONE_SIGHAND)) || (has(CLONE_SIGHAND) && !has(CLONE_VM));
+    let supported_sharing = if has(CLONE_THREAD) { SHARED_BY_THREADS } else { 0 };
+    if lacks_required_flag {
         Err(Errno::INVAL.into())
     } else if has(NAMESPACES) {
         Err(Errno::PERM.into())
@@ -199,7 +209,7 @@ fn check_flags(kernel: &mut Kernel, flags: i32) -> Result<()> {
         Err(unsupported(
             "a task that traces its own program, as LeakSanitizer does unless LSAN_OPTIONS has detect_leaks=0",
         ))
-    } else if flags & SHARED_BY_THREADS != if has(CLONE_THREAD) { SHARED_BY_THREADS } else { 0 } {
+    } else if flags & SHARED_BY_THREADS != supported_sharing {
         Err(unsupported(format!("a task that shares only a part of what threads share (flags {flags:#x})")))
     } else if kernel.process().limits[libc::RLIMIT_NPROC as usize].soft <= kernel.threads.len() as u64 {
         Err(Errno::AGAIN.into())

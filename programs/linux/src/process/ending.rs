@@ -15,6 +15,10 @@ use libc::{WCONTINUED, WEXITED, WNOHANG, WNOWAIT, WSTOPPED};
 /// here.
 const THREAD_OPTIONS: i32 = libc::__WALL | libc::__WCLONE | libc::__WNOTHREAD;
 
+// The values of `wait4`'s first argument that aren't ids. Any other negative value selects a group.
+const ANY_CHILD: Pid = -1;
+const OWN_GROUP: Pid = 0;
+
 impl Kernel {
     /// Removes a thread from the current process.
     pub(super) fn remove_thread(&mut self, tid: Pid) -> Box<Thread> {
@@ -60,14 +64,15 @@ impl Kernel {
         self.send_signal(parent, None, SignalInfo::from_child(exit_signal, pid, exit));
     }
 
+    /// Gives the children of an ended process a new parent: the nearest subreaper, or else process 1 or the driver.
     fn orphan_children(&mut self, parent: Pid) {
         let ancestors = std::iter::successors(Some(parent), |pid| Some(self.processes.get(pid)?.parent));
         let reaper =
             ancestors.skip(1).find(|pid| self.processes.get(pid).is_some_and(|process| process.is_subreaper));
         // Only orphans of the server's own job go to its process 1. The driver kills its other commands at moments when
         // Docker wouldn't, and a server could mistake such a child for one of its own.
-        let is_adopted = parent != INIT && self.processes[&parent].job == INIT;
-        let reaper = reaper.unwrap_or(if is_adopted { INIT } else { self.driver_pid() });
+        let goes_to_init = parent != INIT && self.processes[&parent].job == INIT;
+        let reaper = reaper.unwrap_or(if goes_to_init { INIT } else { self.driver_pid() });
         for pid in self.pids(|process| process.parent == parent) {
             let child = self.processes.get_mut(&pid).expect("it was just listed");
             child.parent = reaper;
@@ -86,16 +91,19 @@ impl Kernel {
         let parent = self.pid();
         let group = self.process().group;
         let is_chosen = |pid: Pid, child: &Process| match chosen {
-            -1 => true,
-            0 => child.group == group,
+            ANY_CHILD => true,
+            OWN_GROUP => child.group == group,
             ..0 => child.group == chosen.wrapping_neg(),
             _ => pid == chosen,
         };
         let children =
             || self.processes.iter().filter(|(pid, child)| child.parent == parent && is_chosen(**pid, child));
-        children().next().ok_or(Errno::CHILD)?;
+        if children().next().is_none() {
+            return Err(Errno::CHILD.into());
+        }
         let ended = children().find_map(|(pid, child)| Some((*pid, child.exit?, child.cpu_time)));
-        let Some((pid, exit, cpu_time)) = ended.filter(|_| options & WEXITED != 0) else {
+        let reportable = if options & WEXITED != 0 { ended } else { None };
+        let Some((pid, exit, cpu_time)) = reportable else {
             return if options & WNOHANG == 0 { Err(Wait::on(Channel::CHILDREN).into()) } else { Ok(None) };
         };
         if options & WNOWAIT == 0 {
@@ -149,14 +157,17 @@ pub(crate) fn waitid(
     usage: Address,
 ) -> Outcome {
     const STATES: i32 = WEXITED | WSTOPPED | WCONTINUED;
+    let has_unknown_options = options & !(STATES | WNOHANG | WNOWAIT | THREAD_OPTIONS) != 0;
+    if options & STATES == 0 || has_unknown_options {
+        return Err(Errno::INVAL.into());
+    }
     let chosen = match (kind, id) {
-        _ if options & STATES == 0 || options & !(STATES | WNOHANG | WNOWAIT | THREAD_OPTIONS) != 0 => None,
-        (libc::P_ALL, _) => Some(-1),
-        (libc::P_PID, 1..) => Some(id),
-        (libc::P_PGID, 0..) => Some(-id),
-        _ => None,
+        (libc::P_ALL, _) => ANY_CHILD,
+        (libc::P_PID, 1..) => id,
+        (libc::P_PGID, 0..) => -id,
+        _ => return Err(Errno::INVAL.into()),
     };
-    let ended = kernel.wait_for_child(chosen.ok_or(Errno::INVAL)?, options, usage)?;
+    let ended = kernel.wait_for_child(chosen, options, usage)?;
     let ended =
         ended.map_or(SignalInfo::zeroed(), |(pid, exit)| SignalInfo::from_child(libc::SIGCHLD, pid, exit));
     kernel.memory.write_optional(information, &ended)?;

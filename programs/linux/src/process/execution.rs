@@ -10,10 +10,12 @@ use crate::outcome::{Errno, Outcome, Result};
 use crate::process::scheduler::Channel;
 
 // Linux's limits on one string, and on all arguments and variables together with their pointers.
-const LONGEST_STRING: usize = 128 << 10;
-const LONGEST_STRINGS: usize = 2 << 20;
+const STRING_BYTES_MAX: usize = 128 << 10;
+const TOTAL_BYTES_MAX: usize = 2 << 20;
 /// A script can be the interpreter of a script, up to this depth.
 const INTERPRETERS_MAX: usize = 5;
+/// How much of a script's `#!` line counts.
+const FIRST_LINE_BYTES_MAX: usize = 256;
 
 pub(crate) fn execve(
     kernel: &mut Kernel,
@@ -36,7 +38,7 @@ pub(crate) fn execveat(
     if path.is_empty() && flags & libc::AT_EMPTY_PATH == 0 {
         return Err(Errno::NOENT.into());
     }
-    let mut room = LONGEST_STRINGS;
+    let mut room = TOTAL_BYTES_MAX;
     let arguments = read_strings(kernel, arguments, &mut room)?;
     let environment = read_strings(kernel, environment, &mut room)?;
     let pid = kernel.pid();
@@ -66,6 +68,7 @@ pub(crate) fn execveat(
     process.holds_parent = false;
     process.signals.forget_handlers();
     process.settings.reset_for_new_program();
+    // Keep only the interval timers, whose ids are negative.
     process.timers.retain(|id, _| *id < 0);
     kernel.scheduler.wake(Channel::CHILDREN);
     Ok(0)
@@ -76,8 +79,9 @@ fn read_strings(kernel: &mut Kernel, list: Address, room: &mut usize) -> Result<
     while list != 0
         && let string @ 1.. = kernel.memory.read::<Address>(list.wrapping_add(8 * strings.len() as u64))?
     {
+        // Check the pointer first, because any failure of the next read becomes `E2BIG`.
         kernel.memory.peek::<u8>(string)?;
-        let string = kernel.memory.read_string(string, LONGEST_STRING).map_err(|_| Errno::TOOBIG)?;
+        let string = kernel.memory.read_string(string, STRING_BYTES_MAX).map_err(|_| Errno::TOOBIG)?;
         *room = room.checked_sub(string.len() + 1 + size_of::<Address>()).ok_or(Errno::TOOBIG)?;
         strings.push(string);
     }
@@ -99,7 +103,7 @@ pub(super) fn open(
         arguments.push(Vec::new());
     }
     for _ in 0..=INTERPRETERS_MAX {
-        let mut head = [0; 256];
+        let mut head = [0; FIRST_LINE_BYTES_MAX];
         let length = rustix::io::pread(&file.real, &mut head, 0)?;
         let Some(line) = head[..length].strip_prefix(b"#!") else {
             let executable = Executable::read(file)?;

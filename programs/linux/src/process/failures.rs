@@ -3,7 +3,7 @@
 use super::{Exit, Pid};
 use crate::code::sanitizers;
 use crate::kernel::Kernel;
-use crate::real::cpu::Fault;
+use crate::real::cpu::{Fault, PAGE_FAULT};
 use crate::signals;
 use crate::simulator::protocol::{Failure, FailureKind};
 use crate::time::clock::SECOND;
@@ -75,7 +75,7 @@ impl Origin {
     /// For a page fault, a phrase that describes the access and can be appended to a sentence.
     fn access(self) -> String {
         match self {
-            Self::Instruction(fault) if fault.exception == 14 => {
+            Self::Instruction(fault) if fault.exception == PAGE_FAULT => {
                 let verb = if fault.is_write() { "writing" } else { "reading" };
                 format!(", {verb} the address {:#x}", fault.address)
             }
@@ -95,11 +95,11 @@ impl Kernel {
         /// The instruction with which compilers end a program.
         const UD2: [u8; 2] = [0x0f, 0x0b];
         let handled = self.handled_fault();
-        let is_trap = || self.memory.peek(self.thread().context.registers.rip).ok() == Some(UD2);
+        let is_at_ud2 = || self.memory.peek(self.thread().context.registers.rip).ok() == Some(UD2);
         let kind = match signal {
             SIGSEGV | SIGBUS | SIGFPE | SIGSYS => FailureKind::Crash,
             SIGABRT | SIGTRAP | SIGILL if handled.is_some() => FailureKind::Crash,
-            SIGILL if !is_trap() => FailureKind::Crash,
+            SIGILL if !is_at_ud2() => FailureKind::Crash,
             SIGABRT | SIGTRAP | SIGILL => FailureKind::Abort,
             _ => return self.end_process(Exit::Signal(signal)),
         };
@@ -111,9 +111,9 @@ impl Kernel {
         let text = self.describe_failure(&format!("was killed by {}{circumstances}", signals::name(signal)));
         self.output.print(format!("{text}\n").as_bytes());
         // An abort by another process isn't a failure, because a watchdog sends SIGABRT to get a worker's core dump.
-        let is_killed = matches!(origin, Origin::Process(sender) if sender != self.pid());
-        if kind == FailureKind::Crash || !is_killed {
-            self.note_failure(kind, 128 + signal, text);
+        let is_sent_by_other_process = matches!(origin, Origin::Process(sender) if sender != self.pid());
+        if kind == FailureKind::Crash || !is_sent_by_other_process {
+            self.note_failure(kind, Exit::Signal(signal).shell_code(), text);
         }
         self.end_process(Exit::Signal(signal));
     }

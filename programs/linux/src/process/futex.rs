@@ -16,6 +16,10 @@ const OWNER_DIED: u32 = 1 << 30;
 const OWNER: u32 = OWNER_DIED - 1;
 const ROBUST_HEAD_SIZE: u64 = 24;
 
+// The operations from the first of these to the last aren't supported.
+const FUTEX_WAIT_REQUEUE_PI: i32 = 11;
+const FUTEX_LOCK_PI2: i32 = 13;
+
 /// The waiting threads, in the order of their arrival.
 #[derive(Debug, Default)]
 pub(crate) struct Futexes(Vec<Waiter>);
@@ -34,7 +38,9 @@ impl Futexes {
 
     /// Removes a thread from the queue, and returns whether it was waiting.
     pub(crate) fn remove(&mut self, tid: Pid) -> bool {
-        self.0.iter().position(|waiter| waiter.tid == tid).map(|index| self.0.remove(index)).is_some()
+        let Some(index) = self.0.iter().position(|waiter| waiter.tid == tid) else { return false };
+        self.0.remove(index);
+        true
     }
 }
 
@@ -43,37 +49,38 @@ pub(crate) fn futex(kernel: &mut Kernel, address: Address, operation: i32, value
     // fingerprint.
     let registers = &kernel.thread().context.registers;
     let timeout = registers.r10;
+    // For the operations on two words, the timeout argument holds the most waiters to move to or wake at the second.
+    let other_count = timeout as u32;
     let other_address = registers.r8;
-    let third = registers.r9 as u32;
+    let third_value = registers.r9 as u32;
     let is_private = operation & FUTEX_PRIVATE_FLAG != 0;
     let word = kernel.memory.word_id(address, is_private)?;
     let command = operation & !(FUTEX_PRIVATE_FLAG | FUTEX_CLOCK_REALTIME);
     let clock =
         if operation & FUTEX_CLOCK_REALTIME == 0 { libc::CLOCK_MONOTONIC } else { libc::CLOCK_REALTIME };
     match command {
-        FUTEX_WAIT_BITSET | FUTEX_WAKE_BITSET if third == 0 => Err(Errno::INVAL.into()),
+        FUTEX_WAIT_BITSET | FUTEX_WAKE_BITSET if third_value == 0 => Err(Errno::INVAL.into()),
         FUTEX_WAIT | FUTEX_WAIT_BITSET => {
             let is_relative = command == FUTEX_WAIT;
-            let deadline = deadline(kernel, timeout, (!is_relative).then_some(clock))?;
+            let deadline = deadline(kernel, timeout, if is_relative { None } else { Some(clock) })?;
             if kernel.attempt().is_first {
-                expect(kernel, address, value)?;
-                let bits = if is_relative { ALL_BITS } else { third };
+                require_value(kernel, address, value)?;
+                let bits = if is_relative { ALL_BITS } else { third_value };
                 kernel.futexes.0.push(Waiter { word, bits, tid: kernel.tid() });
             }
             wait(kernel, deadline)
         }
         FUTEX_WAKE => Ok(wake(kernel, word, ALL_BITS, value.max(1))),
-        FUTEX_WAKE_BITSET => Ok(wake(kernel, word, third, value.max(1))),
+        FUTEX_WAKE_BITSET => Ok(wake(kernel, word, third_value, value.max(1))),
         FUTEX_REQUEUE | FUTEX_CMP_REQUEUE => {
             let target = kernel.memory.word_id(other_address, is_private)?;
             if command == FUTEX_CMP_REQUEUE {
-                expect(kernel, address, third)?;
+                require_value(kernel, address, third_value)?;
             }
             let woken = wake(kernel, word, ALL_BITS, value);
-            // For these operations, the timeout argument holds the most waiters to move.
             let waiters = kernel.futexes.0.iter_mut().filter(|waiter| waiter.word == word);
             let mut moved = 0;
-            for waiter in waiters.take(timeout as u32 as usize) {
+            for waiter in waiters.take(other_count as usize) {
                 waiter.word = target;
                 moved += 1;
             }
@@ -81,9 +88,11 @@ pub(crate) fn futex(kernel: &mut Kernel, address: Address, operation: i32, value
         }
         FUTEX_WAKE_OP => {
             let other = kernel.memory.word_id(other_address, is_private)?;
-            let wakes_other = change_and_compare(kernel, other_address, third)?;
+            let wakes_other = change_and_compare(kernel, other_address, third_value)?;
             let woken = wake(kernel, word, ALL_BITS, value.max(1));
-            Ok(woken + wake(kernel, other, ALL_BITS, if wakes_other { (timeout as u32).max(1) } else { 0 }))
+            let woken_at_other =
+                if wakes_other { wake(kernel, other, ALL_BITS, other_count.max(1)) } else { 0 };
+            Ok(woken + woken_at_other)
         }
         FUTEX_LOCK_PI | FUTEX_TRYLOCK_PI => {
             let waits = command == FUTEX_LOCK_PI;
@@ -98,7 +107,7 @@ pub(crate) fn futex(kernel: &mut Kernel, address: Address, operation: i32, value
             wake(kernel, word, ALL_BITS, u32::MAX);
             Ok(0)
         }
-        11..=13 => Err(unsupported(format!("the futex operation {command}"))),
+        FUTEX_WAIT_REQUEUE_PI..=FUTEX_LOCK_PI2 => Err(unsupported(format!("the futex operation {command}"))),
         _ => Err(Errno::NOSYS.into()),
     }
 }
@@ -112,7 +121,7 @@ fn deadline(kernel: &mut Kernel, timeout: Address, clock: Option<i32>) -> Result
     }))
 }
 
-fn expect(kernel: &mut Kernel, address: Address, value: u32) -> Result<()> {
+fn require_value(kernel: &mut Kernel, address: Address, value: u32) -> Result<()> {
     if kernel.memory.read::<u32>(address)? == value { Ok(()) } else { Err(Errno::AGAIN.into()) }
 }
 
@@ -133,9 +142,15 @@ fn wait(kernel: &mut Kernel, deadline: Option<u64>) -> Outcome {
     }
 }
 
+/// Wakes up to `count` threads that wait on `word` for any of these `bits`. Returns how many it woke.
 fn wake(kernel: &mut Kernel, word: WordId, bits: u32, count: u32) -> u64 {
-    let woken = kernel.futexes.0.extract_if(.., |waiter| waiter.word == word && waiter.bits & bits != 0);
-    woken.take(count as usize).map(|waiter| kernel.scheduler.wake_thread(waiter.tid)).count() as u64
+    let waiters = kernel.futexes.0.extract_if(.., |waiter| waiter.word == word && waiter.bits & bits != 0);
+    let mut woken = 0;
+    for waiter in waiters.take(count as usize) {
+        kernel.scheduler.wake_thread(waiter.tid);
+        woken += 1;
+    }
+    woken
 }
 
 /// Wakes all waiters in a file that another node has written to, perhaps through a mapping. That node's own wakes don't
@@ -148,15 +163,20 @@ pub(crate) fn wake_all_in(kernel: &mut Kernel, file: u64) {
 
 /// Applies the operation that `FUTEX_WAKE_OP` encodes to its second word, and returns the result of the comparison.
 fn change_and_compare(kernel: &mut Kernel, address: Address, encoded: u32) -> Result<bool> {
+    // From the highest bit: a flag (1 bit), the operation (3), the comparison (4), the operand (12) and the bound (12).
+    // The last two are signed.
+    let is_operand_a_shift = encoded >> 31 == 1;
+    let operation = (encoded >> 28) as usize & 0b111;
+    let comparison = (encoded >> 24) as usize & 0b1111;
     let operand = (encoded << 8) as i32 >> 20;
     let bound = (encoded << 20) as i32 >> 20;
-    let operand = if encoded >> 31 == 1 { 1 << (operand & 31) } else { operand };
+    let operand = if is_operand_a_shift { 1 << (operand & 31) } else { operand };
     let old = kernel.memory.read::<i32>(address)?;
     // The indexes are the numbers of `FUTEX_OP_SET` and the other operations, and then of `FUTEX_OP_CMP_EQ` and so on.
     let results = [operand, old.wrapping_add(operand), old | operand, old & !operand, old ^ operand];
-    kernel.memory.write(address, results.get(encoded as usize >> 28 & 7).ok_or(Errno::NOSYS)?)?;
+    kernel.memory.write(address, results.get(operation).ok_or(Errno::NOSYS)?)?;
     let comparisons = [old == bound, old != bound, old < bound, old <= bound, old > bound, old >= bound];
-    Ok(*comparisons.get(encoded as usize >> 24 & 15).ok_or(Errno::NOSYS)?)
+    Ok(*comparisons.get(comparison).ok_or(Errno::NOSYS)?)
 }
 
 /// Takes a priority-inheriting lock. An unlock wakes all waiters, and each of them tries again.
@@ -214,13 +234,17 @@ impl Kernel {
     fn release_robust_locks(&mut self, tid: Pid, head: Address) -> Result<()> {
         const LOCKS_MAX: usize = 2048;
         let [mut entry, offset, pending] = self.memory.read::<[u64; 3]>(head)?;
-        let mut entries = Vec::from_iter((pending != 0).then_some(pending));
-        // The lowest bit of a link isn't part of the address. It marks a priority-inheriting lock.
-        while entry & !1 != head && entries.len() < LOCKS_MAX {
-            entries.push(entry);
-            entry = self.memory.read(entry & !1)?;
+        let mut entries = Vec::new();
+        if pending != 0 {
+            entries.push(pending);
         }
-        for address in entries.into_iter().map(|entry| (entry & !1).wrapping_add(offset)) {
+        // The lowest bit of a link isn't part of the address. It marks a priority-inheriting lock.
+        let address_of = |link: u64| link & !1;
+        while address_of(entry) != head && entries.len() < LOCKS_MAX {
+            entries.push(entry);
+            entry = self.memory.read(address_of(entry))?;
+        }
+        for address in entries.into_iter().map(|entry| address_of(entry).wrapping_add(offset)) {
             let state = self.memory.read::<u32>(address)?;
             if state & OWNER == tid as u32 {
                 self.store_and_wake(address, state & HAS_WAITERS | OWNER_DIED)?;
@@ -231,7 +255,8 @@ impl Kernel {
 
     fn store_and_wake(&mut self, address: Address, value: u32) -> Outcome {
         self.memory.write(address, &value)?;
-        let word = self.memory.word_id(address, false)?;
+        let is_private = false;
+        let word = self.memory.word_id(address, is_private)?;
         Ok(wake(self, word, ALL_BITS, 1))
     }
 }

@@ -28,14 +28,18 @@ const RETURN_TRAP: Address = 0x10;
 /// The entry of glibc's linker: `mov rdi, rsp` and `call _dl_start`. The constructors run after that call.
 const GLIBC_ENTRY: [u8; 4] = [0x48, 0x89, 0xe7, 0xe8];
 
+// The bounds of the stack space that a snapshot reserves for the text of arguments and variables.
+const ROOM_MIN: usize = 4 << 10;
+const ROOM_MAX: usize = 256 << 10;
+
 /// The prefixes of the environment variables that affect the linker.
 const LINKER_VARIABLES: [&[u8]; 3] = [b"LD_", b"MALLOC_", b"GLIBC_TUNABLES="];
 /// The `LD_` variables that are safe for a snapshot. With any other, the linker runs user code or keeps a pointer to
 /// its text.
-const PLAIN_VARIABLES: [&[u8]; 3] = [b"LD_LIBRARY_PATH=", b"LD_PRELOAD=", b"LD_BIND_NOW="];
+const SAFE_VARIABLES: [&[u8]; 3] = [b"LD_LIBRARY_PATH=", b"LD_PRELOAD=", b"LD_BIND_NOW="];
 
 /// The system calls that the linker may make, because a [`Linked`] captures all their effects.
-const PLAIN_CALLS: &[Sysno] = {
+const REPRODUCIBLE_CALLS: &[Sysno] = {
     use Sysno::*;
     &[
         open,
@@ -81,6 +85,11 @@ impl LinkedPrograms {
         }
         let snapshots = std::mem::take(&mut self.snapshots).into_iter();
         self.earlier.extend(snapshots.map(|(key, linked)| (key.without_changes(), linked)));
+    }
+
+    /// Records a start of an executable, and returns whether it has started before.
+    fn note_start(&mut self, inode: u64) -> bool {
+        !self.started.insert(inode)
     }
 
     /// The families of the snapshots that were set aside.
@@ -131,15 +140,20 @@ impl Key {
         Self { changes: 0, ..self.clone() }
     }
 
+    /// The key of a start, or `None` if a snapshot isn't safe for it.
     fn of(program: &Program, limits: &[Limit; 16], changes: u64) -> Option<Self> {
         let has_start = |text: &[u8], starts: &[&[u8]]| starts.iter().any(|start| text.starts_with(start));
         let variables = program.environment.iter().filter(|text| has_start(text, &LINKER_VARIABLES));
-        let is_plain =
-            variables.clone().all(|text| !text.starts_with(b"LD_") || has_start(text, &PLAIN_VARIABLES));
+        let are_variables_safe =
+            variables.clone().all(|text| !text.starts_with(b"LD_") || has_start(text, &SAFE_VARIABLES));
         let files =
             program.interpreter.iter().chain([&program.executable]).map(|executable| &executable.file);
-        let room = program.text_length().next_power_of_two().max(4 << 10);
-        (is_plain && room <= 256 << 10 && files.clone().all(|file| file.is_input)).then(|| Self {
+        let room = program.text_length().next_power_of_two().max(ROOM_MIN);
+        let can_files_change = files.clone().any(|file| !file.is_input);
+        if !are_variables_safe || ROOM_MAX < room || can_files_change {
+            return None;
+        }
+        Some(Self {
             inodes: files.map(|file| file.inode).collect(),
             counts: [program.arguments.len(), program.environment.len()],
             room,
@@ -154,10 +168,14 @@ impl Key {
 impl Kernel {
     /// Gives a program its key, and chooses the space in which it will be loaded.
     pub(super) fn space_for(&mut self, program: &mut Program, limits: &[Limit; 16]) -> SpaceId {
-        let will_repeat =
-            OPERATOR < self.machine.host || !self.linked.started.insert(program.executable.file.inode);
-        program.key = Key::of(program, limits, self.io.linker_names.changes)
-            .filter(|_| will_repeat && !program.credentials.is_set_id());
+        // A client repeats all its commands. On other hosts, a program gets a snapshot only from its second start on.
+        let is_client = OPERATOR < self.machine.host;
+        let will_repeat = is_client || self.linked.note_start(program.executable.file.inode);
+        program.key = if will_repeat && !program.credentials.is_set_id() {
+            Key::of(program, limits, self.io.linker_names.changes)
+        } else {
+            None
+        };
         let LinkedPrograms { snapshots, earlier, .. } = &self.linked;
         let linked = program
             .key
@@ -200,10 +218,10 @@ impl Kernel {
         match self.memory.peek::<[[u8; 4]; 2]>(registers.rip) {
             Ok([GLIBC_ENTRY, distance]) if program.interpreter.is_some() => {
                 // Emulate the two instructions, but make the call return to `RETURN_TRAP`.
-                let resumes_at = registers.rip + 8;
+                let resumes_at = registers.rip + (GLIBC_ENTRY.len() + distance.len()) as u64;
                 registers.rip = resumes_at.wrapping_add_signed(i32::from_le_bytes(distance).into());
                 registers.rdi = registers.rsp;
-                registers.rsp -= 8;
+                registers.rsp -= size_of::<Address>() as u64;
                 self.memory.write(registers.rsp, &RETURN_TRAP)?;
                 self.thread_mut().context.registers = registers;
                 self.thread_mut().linking =
@@ -229,7 +247,7 @@ impl Kernel {
     pub(crate) fn check_linker_call(&mut self, number: u64) {
         let is_changeable = self.io.has_used_changeable_path;
         if let Some(linking) = &mut self.thread_mut().linking
-            && (is_changeable || !PLAIN_CALLS.iter().any(|call| call.id() as u64 == number))
+            && (is_changeable || !REPRODUCIBLE_CALLS.iter().any(|call| call.id() as u64 == number))
         {
             linking.key = None;
         }
@@ -238,8 +256,10 @@ impl Kernel {
     /// Takes the snapshot if the current thread's fault is the linker's return, and returns whether it was.
     pub(crate) fn end_linking(&mut self) -> bool {
         let thread = self.thread_mut();
-        let has_returned = thread.context.registers.rip == RETURN_TRAP;
-        let Some(linking) = thread.linking.take_if(|_| has_returned) else { return false };
+        if thread.context.registers.rip != RETURN_TRAP {
+            return false;
+        }
+        let Some(linking) = thread.linking.take() else { return false };
         thread.context.registers.rip = linking.resumes_at;
         if let Some(key) = linking.key {
             self.keep_linked(key, linking.auxiliary, linking.paths);
@@ -254,9 +274,10 @@ impl Kernel {
         let time = thread.cpu_time;
         // The thread's id must be at `clear_tid`, where a resumed start can replace it. Otherwise the C library keeps
         // it in a place that the host doesn't know.
-        let shows_id = clear_tid == 0 || self.memory.peek::<Pid>(clear_tid).is_ok_and(|id| id == self.tid());
+        let can_replace_id =
+            clear_tid == 0 || self.memory.peek::<Pid>(clear_tid).is_ok_and(|id| id == self.tid());
         let snapshots = &self.linked.snapshots;
-        if shows_id
+        if can_replace_id
             && snapshots.len() < SNAPSHOTS_MAX
             && !snapshots.contains_key(&key)
             && let Some(memory) = self.memory.take_snapshot()

@@ -15,7 +15,15 @@ use elf::segment::{ProgramHeader, SegmentTable};
 use libc::{PROT_EXEC, PROT_READ, PROT_WRITE};
 use std::rc::Rc;
 
+const FILE_HEADER_SIZE: u64 = 64;
 const SEGMENT_HEADER_SIZE: u64 = 56;
+/// A file with a larger table of segments, or a longer path of its interpreter, is invalid.
+const HEADER_BYTES_MAX: u64 = 64 << 10;
+/// The alignment of the load address of a position-independent file.
+const LOAD_ALIGNMENT: u64 = 2 << 20;
+const STACK_SIZE_MIN: u64 = 4 << 20;
+const STACK_SIZE_MAX: u64 = 1 << 30;
+const STACK_ALIGNMENT: u64 = 16;
 
 /// A program that `execve` has opened and is ready to load.
 pub(crate) struct Program {
@@ -57,11 +65,11 @@ pub(super) struct Executable {
 impl Executable {
     pub(super) fn read(file: Rc<MappedFile>) -> Result<Self> {
         let read = |offset: u64, length: u64| {
-            let mut bytes = vec![0; length.min(64 << 10) as usize];
+            let mut bytes = vec![0; length.min(HEADER_BYTES_MAX) as usize];
             let is_whole = rustix::io::pread(&file.real, &mut bytes, offset) == Ok(length as usize);
             if is_whole { Ok(bytes) } else { Err(Errno::NOEXEC) }
         };
-        let bytes = read(0, 64)?;
+        let bytes = read(0, FILE_HEADER_SIZE)?;
         let (identity, rest) = bytes.split_at(elf::abi::EI_NIDENT);
         let header =
             elf::file::parse_ident(identity).and_then(|identity| FileHeader::parse_tail(identity, rest));
@@ -81,11 +89,11 @@ impl Executable {
         if ![ET_EXEC, ET_DYN].contains(&header.e_type) || loaded.peek().is_none() || !loaded.all(is_valid) {
             return Err(Errno::NOEXEC.into());
         }
-        let interpreter = segments.iter().find(|segment| segment.p_type == PT_INTERP);
-        let mut interpreter =
-            interpreter.map(|segment| read(segment.p_offset, segment.p_filesz)).transpose()?;
-        if let Some(path) = &mut interpreter {
-            path.truncate(memchr::memchr(0, path).unwrap_or(0));
+        let mut interpreter = None;
+        if let Some(segment) = segments.iter().find(|segment| segment.p_type == PT_INTERP) {
+            let mut path = read(segment.p_offset, segment.p_filesz)?;
+            path.truncate(memchr::memchr(0, &path).unwrap_or(0));
+            interpreter = Some(path);
         }
         Ok(Self { file, header, segments, interpreter })
     }
@@ -127,11 +135,15 @@ impl Kernel {
         self.memory.clear();
         let Program { executable, interpreter, .. } = program;
         let base = self.map_executable(executable, &file)?;
-        let interpreter_base =
-            interpreter.as_ref().map(|it| self.map_executable(it, &it.file)).transpose()?.unwrap_or(0);
+        let interpreter_base = match interpreter {
+            Some(interpreter) => self.map_executable(interpreter, &interpreter.file)?,
+            None => 0,
+        };
         let entry = base.wrapping_add(executable.header.e_entry);
-        let first =
-            interpreter.as_ref().map_or(entry, |file| interpreter_base.wrapping_add(file.header.e_entry));
+        let first_instruction = match interpreter {
+            Some(interpreter) => interpreter_base.wrapping_add(interpreter.header.e_entry),
+            None => entry,
+        };
         let [user, effective_user, group, effective_group] = program.credentials.shown_ids().map(u64::from);
         let auxiliary = vec![
             [libc::AT_SYSINFO_EHDR, vdso::ADDRESS],
@@ -151,7 +163,8 @@ impl Kernel {
             [libc::AT_MINSIGSTKSZ, crate::signals::frame::LEAST_STACK],
         ];
         self.map_stack(program)?;
-        self.thread_mut().context = Context::new(first, self.fill_stack(program, &auxiliary)?);
+        let stack_pointer = self.fill_stack(program, &auxiliary)?;
+        self.thread_mut().context = Context::new(first_instruction, stack_pointer);
         self.begin_linking(program, auxiliary)
     }
 
@@ -159,7 +172,7 @@ impl Kernel {
     fn map_executable(&mut self, executable: &Executable, file: &Rc<MappedFile>) -> Result<Address> {
         let end = executable.loaded().map(|segment| segment.p_vaddr + segment.p_memsz).max().unwrap_or(0);
         let base = match executable.header.e_type {
-            ET_DYN => self.memory.find_gap(end.next_multiple_of(PAGE), 2 << 20)?,
+            ET_DYN => self.memory.find_gap(end.next_multiple_of(PAGE), LOAD_ALIGNMENT)?,
             _ => 0,
         };
         for segment in executable.loaded() {
@@ -167,29 +180,31 @@ impl Kernel {
             let protection =
                 bits.iter().filter(|(flag, _)| segment.p_flags & flag != 0).map(|(_, bit)| bit).sum();
             let start = base + segment.p_vaddr;
-            let skipped = segment.p_vaddr % PAGE;
-            let filled = start + segment.p_filesz;
+            let offset_in_page = segment.p_vaddr % PAGE;
+            let file_bytes_end = start + segment.p_filesz;
             let end = (start + segment.p_memsz).next_multiple_of(PAGE);
-            let mut zeros = start - skipped;
+            // The pages from the file come first, and pages of zeros fill the rest of the segment.
+            let mut zeros_start = start - offset_in_page;
             if segment.p_filesz != 0 {
-                zeros = filled.next_multiple_of(PAGE);
+                zeros_start = file_bytes_end.next_multiple_of(PAGE);
                 let file = Some(Rc::clone(file));
-                let offset = segment.p_offset - skipped;
-                let mapping = Mapping { end: zeros, protection, is_shared: false, file, offset };
-                self.map(start - skipped, mapping)?;
+                let offset = segment.p_offset - offset_in_page;
+                let mapping = Mapping { end: zeros_start, protection, is_shared: false, file, offset };
+                self.map(start - offset_in_page, mapping)?;
                 if segment.p_filesz < segment.p_memsz && protection & PROT_WRITE != 0 {
-                    self.memory.poke(filled, &vec![0; (zeros - filled) as usize])?;
+                    self.memory.poke(file_bytes_end, &vec![0; (zeros_start - file_bytes_end) as usize])?;
                 }
             }
-            if zeros < end {
-                self.memory.map(zeros, Mapping::zeros(end, protection))?;
+            if zeros_start < end {
+                self.memory.map(zeros_start, Mapping::zeros(end, protection))?;
             }
         }
         Ok(base)
     }
 
     fn map_stack(&mut self, program: &Program) -> Result<()> {
-        let size = self.process().limits[libc::RLIMIT_STACK as usize].soft.clamp(4 << 20, 1 << 30);
+        let size =
+            self.process().limits[libc::RLIMIT_STACK as usize].soft.clamp(STACK_SIZE_MIN, STACK_SIZE_MAX);
         let mut segments = program.executable.segments.iter();
         let is_executable =
             segments.any(|segment| segment.p_type == PT_GNU_STACK && segment.p_flags & PF_X != 0);
@@ -207,7 +222,10 @@ impl Kernel {
             offsets.push(text.len() as u64);
             text.extend(string.iter().chain(&[0]));
         }
-        text.resize(program.key.as_ref().map_or(text.len(), |key| key.room), 0);
+        if let Some(key) = &program.key {
+            // Pad the text, so that the tables below it are at the same addresses in all starts that share a snapshot.
+            text.resize(key.room, 0);
+        }
         let text_start = STACK_TOP - 8 - text.len() as u64;
         self.memory.write_bytes(text_start, &text)?;
 
@@ -216,10 +234,19 @@ impl Kernel {
             unreachable!("it has these three")
         };
         let (arguments, variables) = strings.split_at(program.arguments.len());
-        let pointers = [libc::AT_RANDOM, *random, libc::AT_PLATFORM, *platform, libc::AT_EXECFN, *path, 0, 0];
+        let pointers = [
+            libc::AT_RANDOM,
+            *random,
+            libc::AT_PLATFORM,
+            *platform,
+            libc::AT_EXECFN,
+            *path,
+            libc::AT_NULL,
+            0,
+        ];
         let count = [arguments.len() as u64];
         let words = [&count, arguments, &[0], variables, &[0], auxiliary.as_flattened(), &pointers].concat();
-        let stack_pointer = (text_start - size_of_val(&words[..]) as u64) & !15;
+        let stack_pointer = (text_start - size_of_val(&words[..]) as u64) & !(STACK_ALIGNMENT - 1);
         self.memory.write_bytes(stack_pointer, bytemuck::cast_slice(&words))?;
         Ok(stack_pointer)
     }

@@ -8,6 +8,11 @@ use std::collections::{BTreeMap, BTreeSet};
 /// On average, one system call in this many triggers a new choice of thread.
 const SWITCH_ODDS: u64 = 8;
 
+/// The nanoseconds that a yield takes at first.
+const FIRST_YIELD_TIME: u64 = 1_000;
+const YIELDS_PER_DOUBLING: u32 = 16;
+const YIELD_DOUBLINGS_MAX: u32 = 8;
+
 /// Identifies an event that threads can wait for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Channel(u64);
@@ -101,7 +106,9 @@ impl Scheduler {
     pub(crate) fn remove(&mut self, tid: Pid) {
         self.end_wait(tid);
         self.ready.retain(|ready| *ready != tid);
-        self.keeps_current &= tid != self.current;
+        if tid == self.current {
+            self.keeps_current = false;
+        }
     }
 
     /// Blocks the current thread until `wait` ends.
@@ -109,7 +116,9 @@ impl Scheduler {
         let tid = self.current;
         self.remove(tid);
         self.listeners.extend(wait.channels.iter().map(|channel| (*channel, tid)));
-        self.alarms.extend(wait.deadline.map(|time| (time, Alarm::Thread(tid))));
+        if let Some(time) = wait.deadline {
+            self.set_alarm(time, Alarm::Thread(tid));
+        }
         self.waiting.insert(tid, wait);
     }
 
@@ -157,13 +166,17 @@ impl Scheduler {
     }
 
     pub(crate) fn take_due_alarm(&mut self, now: u64) -> Option<Alarm> {
-        self.next_alarm().filter(|time| *time <= now)?;
+        if now < self.next_alarm()? {
+            return None;
+        }
         self.alarms.pop_first().map(|(_, alarm)| alarm)
     }
 
     /// Sometimes lets another thread run before the current one goes on.
     pub(crate) fn offer_switch(&mut self) {
-        self.keeps_current &= self.random.below(SWITCH_ODDS) != 0;
+        if self.random.below(SWITCH_ODDS) == 0 {
+            self.keeps_current = false;
+        }
     }
 
     /// Draws a random number below `bound`, for other decisions about when a thread runs.
@@ -177,7 +190,7 @@ impl Scheduler {
         self.keeps_current = false;
         self.yielding = Some(self.current);
         self.yields = self.yields.saturating_add(1);
-        1_000 << (self.yields / 16).min(8)
+        FIRST_YIELD_TIME << (self.yields / YIELDS_PER_DOUBLING).min(YIELD_DOUBLINGS_MAX)
     }
 
     /// Forces a new choice of the next thread.
@@ -207,6 +220,7 @@ impl Scheduler {
         }
         let mut index = self.random.below(count);
         if self.yielding.take() == Some(self.ready[index as usize]) {
+            // Pick one of the other threads instead, if there are any.
             index = (index + 1 + self.random.below(count - 1)) % count;
         }
         self.current = self.ready[index as usize];

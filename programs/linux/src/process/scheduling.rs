@@ -7,6 +7,10 @@ use crate::memory::Address;
 use crate::outcome::{Errno, Outcome};
 use crate::time::clock::Timespec;
 
+/// The size of a set of processors, in bytes.
+const MASK_SIZE: u32 = 8;
+const REAL_TIME_PRIORITY_MAX: i32 = 99;
+
 /// A thread's scheduling settings, which new threads inherit.
 #[derive(Clone, Copy)]
 pub(crate) struct Scheduling {
@@ -41,17 +45,17 @@ pub(crate) fn sched_yield(kernel: &mut Kernel) -> Outcome {
 }
 
 pub(crate) fn sched_getaffinity(kernel: &mut Kernel, pid: Pid, size: u32, mask: Address) -> Outcome {
-    if size == 0 || !size.is_multiple_of(8) {
+    if size == 0 || !size.is_multiple_of(MASK_SIZE) {
         return Err(Errno::INVAL.into());
     }
     let affinity = scheduling_of(kernel, pid).or(Err(Errno::SRCH))?.affinity;
     kernel.memory.write(mask, &(affinity & kernel.machine.processor_mask()))?;
-    Ok(8)
+    Ok(MASK_SIZE.into())
 }
 
 pub(crate) fn sched_setaffinity(kernel: &mut Kernel, pid: Pid, size: u32, mask: Address) -> Outcome {
-    let mut bytes = [0; 8];
-    kernel.memory.read_into(mask, &mut bytes[..size.min(8) as usize])?;
+    let mut bytes = [0; MASK_SIZE as usize];
+    kernel.memory.read_into(mask, &mut bytes[..size.min(MASK_SIZE) as usize])?;
     let affinity = u64::from_le_bytes(bytes) & kernel.machine.processor_mask();
     let scheduling = scheduling_of(kernel, pid).or(Err(Errno::SRCH))?;
     if affinity == 0 {
@@ -70,7 +74,7 @@ pub(crate) fn sched_setscheduler(kernel: &mut Kernel, pid: Pid, policy: i32, par
     let scheduling = scheduling_of(kernel, pid)?;
     match (is_real_time(policy & !libc::SCHED_RESET_ON_FORK)?, priority) {
         (false, 0) => scheduling.policy = policy,
-        (true, 1..=99) => return Err(Errno::PERM.into()),
+        (true, 1..=REAL_TIME_PRIORITY_MAX) => return Err(Errno::PERM.into()),
         _ => return Err(Errno::INVAL.into()),
     }
     Ok(0)
@@ -99,7 +103,7 @@ pub(crate) fn sched_get_priority_min(_: &mut Kernel, policy: i32) -> Outcome {
 }
 
 pub(crate) fn sched_get_priority_max(_: &mut Kernel, policy: i32) -> Outcome {
-    Ok(if is_real_time(policy)? { 99 } else { 0 })
+    Ok(if is_real_time(policy)? { REAL_TIME_PRIORITY_MAX as u64 } else { 0 })
 }
 
 fn is_real_time(policy: i32) -> Result<bool, Errno> {

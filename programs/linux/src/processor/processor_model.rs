@@ -16,11 +16,36 @@ const CACHE_LINE: u32 = 64;
 const PHYSICAL_BITS: u32 = 46;
 const VIRTUAL_BITS: u32 = 48;
 
+// The leaves of `cpuid`.
+const VENDOR_LEAF: u32 = 0;
+const VERSION_LEAF: u32 = 1;
+const CACHE_DESCRIPTORS_LEAF: u32 = 2;
+const CACHES_LEAF: u32 = 4;
+const MORE_FEATURES_LEAF: u32 = 7;
+const TOPOLOGY_LEAF: u32 = 0xb;
+const XSAVE_LEAF: u32 = 0xd;
 /// The first of the extended leaves.
 const EXTENDED: u32 = 0x8000_0000;
+const FIRST_NAME_LEAF: u32 = EXTENDED + 2;
+const LAST_NAME_LEAF: u32 = EXTENDED + 4;
+const LEVEL_2_CACHE_LEAF: u32 = EXTENDED + 6;
+const ADDRESS_SIZES_LEAF: u32 = EXTENDED + 8;
 
-/// The type (data, code or both), the level and the KiB of each cache. All have 8 ways.
-const CACHES: [(u32, u32, u32); 4] = [(1, 1, 32), (2, 1, 32), (3, 2, 256), (3, 3, 4096)];
+#[derive(Clone, Copy)]
+struct Cache {
+    /// 1 for data, 2 for code, and 3 for both.
+    kind: u32,
+    level: u32,
+    kibibytes: u32,
+}
+
+const CACHES: [Cache; 4] = [
+    Cache { kind: 1, level: 1, kibibytes: 32 },
+    Cache { kind: 2, level: 1, kibibytes: 32 },
+    Cache { kind: 3, level: 2, kibibytes: 256 },
+    Cache { kind: 3, level: 3, kibibytes: 4096 },
+];
+const CACHE_WAYS: u32 = 8;
 
 /// The size and the offset of the components 2 to 7 of `xsave`. That instruction writes what the real processor has, so a program
 /// must reserve room for features that it does not see.
@@ -32,7 +57,9 @@ const SAVED_SIZE: u32 = 11_008;
 /// The feature bits in one register of a `cpuid` result, with their names in `/proc/cpuinfo`. Linux doesn't show the
 /// unnamed ones.
 struct Features {
+    /// The leaf and the subleaf.
     leaf: (u32, u32),
+    /// The index in an [`Answer`].
     register: usize,
     bits: &'static [(u32, &'static str)],
     /// Whether the real processor must have them too.
@@ -77,7 +104,11 @@ impl Model {
 
     pub(crate) fn cpuid(&self, leaf: u32, subleaf: u32) -> Answer {
         // The other leaves ignore `ecx`, so programs leave arbitrary values in it.
-        let subleaf = if matches!(leaf, 4 | 7 | 0xb | 0xd) { subleaf } else { 0 };
+        let subleaf = if matches!(leaf, CACHES_LEAF | MORE_FEATURES_LEAF | TOPOLOGY_LEAF | XSAVE_LEAF) {
+            subleaf
+        } else {
+            0
+        };
         let mut answer = self.without_features(leaf, subleaf);
         for (features, bits) in FEATURES.iter().zip(self.present) {
             if features.leaf == (leaf, subleaf) {
@@ -90,8 +121,9 @@ impl Model {
     fn without_features(&self, leaf: u32, subleaf: u32) -> Answer {
         let cores = self.cores;
         match (leaf, subleaf) {
-            (0, _) => [0xd, word_of(VENDOR, 0), word_of(VENDOR, 2), word_of(VENDOR, 1)],
-            (1, _) => [
+            // The first word is the highest leaf.
+            (VENDOR_LEAF, _) => [XSAVE_LEAF, word_of(VENDOR, 0), word_of(VENDOR, 2), word_of(VENDOR, 1)],
+            (VERSION_LEAF, _) => [
                 (MODEL >> 4) << 16 | FAMILY << 8 | (MODEL & 15) << 4 | STEPPING,
                 cores << 16 | (CACHE_LINE / 8) << 8,
                 0,
@@ -99,33 +131,33 @@ impl Model {
             ],
             // These descriptors encode `CACHES`. Referring to leaf 4 would cost glibc four times as many traps at each
             // start.
-            (2, _) => [0x2130_2c01, 0x29, 0, 0],
-            (4, 0..4) => {
-                let (kind, level, size) = CACHES[subleaf as usize];
+            (CACHE_DESCRIPTORS_LEAF, _) => [0x2130_2c01, 0x29, 0, 0],
+            (CACHES_LEAF, 0..4) => {
+                let Cache { kind, level, kibibytes } = CACHES[subleaf as usize];
                 let users = if level == 3 { cores } else { 1 };
-                let sets = (size << 10) / CACHE_LINE / 8;
+                let sets = (kibibytes << 10) / CACHE_LINE / CACHE_WAYS;
                 [
                     (cores - 1) << 26 | (users - 1) << 14 | 1 << 8 | level << 5 | kind,
-                    7 << 22 | (CACHE_LINE - 1),
+                    (CACHE_WAYS - 1) << 22 | (CACHE_LINE - 1),
                     sets - 1,
                     0,
                 ]
             }
             // Each core has one thread, and all are in one package.
-            (0xb, 0) => [0, 1, 0x100, 0],
-            (0xb, 1) => [cores.next_power_of_two().ilog2(), cores, 0x201, 0],
-            (0xd, 0) => [0b111, SAVED_SIZE, SAVED_SIZE, 0],
-            (0xd, 1) => [0, SAVED_SIZE, 0, 0],
-            (0xd, 2..8) => {
+            (TOPOLOGY_LEAF, 0) => [0, 1, 0x100, 0],
+            (TOPOLOGY_LEAF, 1) => [cores.next_power_of_two().ilog2(), cores, 0x201, 0],
+            (XSAVE_LEAF, 0) => [0b111, SAVED_SIZE, SAVED_SIZE, 0],
+            (XSAVE_LEAF, 1) => [0, SAVED_SIZE, 0, 0],
+            (XSAVE_LEAF, 2..8) => {
                 let [size, offset] = SAVED_COMPONENTS[subleaf as usize - 2];
                 [size, offset, 0, 0]
             }
-            (EXTENDED, _) => [EXTENDED + 8, 0, 0, 0],
-            (0x8000_0002..=0x8000_0004, _) => {
-                [0, 1, 2, 3].map(|register| word_of(NAME, 4 * (leaf - EXTENDED - 2) + register))
+            (EXTENDED, _) => [ADDRESS_SIZES_LEAF, 0, 0, 0],
+            (FIRST_NAME_LEAF..=LAST_NAME_LEAF, _) => {
+                [0, 1, 2, 3].map(|register| word_of(NAME, 4 * (leaf - FIRST_NAME_LEAF) + register))
             }
-            (0x8000_0006, _) => [0, 0, CACHES[2].2 << 16 | 6 << 12 | CACHE_LINE, 0],
-            (0x8000_0008, _) => [VIRTUAL_BITS << 8 | PHYSICAL_BITS, 0, 0, 0],
+            (LEVEL_2_CACHE_LEAF, _) => [0, 0, CACHES[2].kibibytes << 16 | 6 << 12 | CACHE_LINE, 0],
+            (ADDRESS_SIZES_LEAF, _) => [VIRTUAL_BITS << 8 | PHYSICAL_BITS, 0, 0, 0],
             _ => [0; 4],
         }
     }
@@ -141,7 +173,7 @@ impl Model {
         });
         let flags = Vec::from_iter(names).join(" ");
         let cores = self.cores;
-        let (.., cache) = CACHES[3];
+        let cache = CACHES[3].kibibytes;
         let describe = |number| {
             format!(
                 "processor\t: {number}\nvendor_id\t: {VENDOR}\ncpu family\t: {FAMILY}\nmodel\t\t: {MODEL}\nmodel name\t: {NAME}\n\

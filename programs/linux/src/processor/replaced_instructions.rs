@@ -23,6 +23,15 @@ const LEAST_OPERAND: u8 = 0xf0;
 /// As the second byte of the opcode, this makes it `ud1`.
 const INVALID: u8 = 0xb9;
 
+/// The length of the opcode and the operand, without prefixes.
+const LENGTH: u64 = 3;
+const CARRY_FLAG: u64 = 1;
+// The bits of a REX prefix that add 8 to the register's number, and that select all of its 64 bits.
+const REX_B: u8 = 1;
+const REX_W: u8 = 8;
+/// How many bytes before an occurrence the decoding starts if its function isn't known.
+const BYTES_TO_SYNCHRONIZE: usize = 128;
+
 /// A byte of a file that is replaced in memory.
 #[derive(Clone, Copy, Debug, serde::Serialize, serde::Deserialize)]
 pub(crate) struct Site {
@@ -39,16 +48,17 @@ impl Kernel {
     /// replaced.
     pub(crate) fn map(&mut self, start: Address, mapping: Mapping) -> Result<()> {
         let Mapping { end, protection, is_shared, offset, .. } = mapping;
-        let code = mapping.file.clone().filter(|_| protection & libc::PROT_EXEC != 0 && !is_shared);
+        let is_private_code = protection & libc::PROT_EXEC != 0 && !is_shared;
+        let code = if is_private_code { mapping.file.clone() } else { None };
         self.memory.map(start, mapping)?;
         let Some(file) = code else { return Ok(()) };
         let part = offset..offset + (end - start);
         let traps_cpuid = self.processor.trap_cpuid();
-        let question = [part.start, part.end, traps_cpuid.into()];
+        let cache_key = [part.start, part.end, traps_cpuid.into()];
         let known = self.processor.replaced_sites.entry((file.inode, part.start, part.end));
         let sites = known
             .or_insert_with(|| {
-                search_cache::remembered(&file, &question, || find_sites(&file, part, traps_cpuid))
+                search_cache::remembered(&file, &cache_key, || find_sites(&file, part, traps_cpuid))
             })
             .clone();
         for in_page in sites.chunk_by(|one, next| one.offset / PAGE == next.offset / PAGE) {
@@ -68,29 +78,29 @@ impl Kernel {
 
     /// Emulates the invalid instruction at `rip` if it is a replaced one, and returns the registers after it.
     pub(crate) fn run_replaced(&mut self, mut registers: Registers) -> Option<Registers> {
-        let mut extension = 0;
-        let mut is_short = false;
+        let mut rex_prefix = 0;
+        let mut has_16_bits = false;
         let mut is_rdpid = false;
         // Skip the prefixes: operand size, the one that makes it `rdpid`, and REX.
         let operand = loop {
             match self.memory.peek::<[u8; 3]>(registers.rip).ok()? {
                 [0x0f, INVALID, operand @ LEAST_OPERAND..=u8::MAX] => break operand,
-                [0x66, ..] => is_short = true,
+                [0x66, ..] => has_16_bits = true,
                 [0xf3, ..] => is_rdpid = true,
-                [prefix @ 0x40..0x50, ..] => extension = prefix,
+                [prefix @ 0x40..0x50, ..] => rex_prefix = prefix,
                 _ => return None,
             }
             registers.rip += 1;
         };
-        registers.rip += 3;
+        registers.rip += LENGTH;
         if !is_rdpid {
             // The carry means success, and the other arithmetic flags are cleared.
-            registers.flags = registers.flags & !ARITHMETIC_FLAGS | 1;
+            registers.flags = registers.flags & !ARITHMETIC_FLAGS | CARRY_FLAG;
         }
         let value = if is_rdpid { 0 } else { self.random.next() };
-        let target =
-            registers.by_number().into_iter().nth(usize::from(operand & 7 | (extension & 1) << 3))?;
-        *target = match (extension & 8 != 0, is_short) {
+        let register_number = operand & 0b111 | (rex_prefix & REX_B) << 3;
+        let target = registers.by_number().into_iter().nth(usize::from(register_number))?;
+        *target = match (rex_prefix & REX_W != 0, has_16_bits) {
             (true, _) => value,
             (false, true) => *target & !0xffff | value & 0xffff,
             (false, false) => value & 0xffff_ffff,
@@ -126,11 +136,11 @@ fn is_instruction(bytes: &[u8], code: &Code<'_>, site: usize) -> bool {
     let Some(address) = code.address_of(site as u64) else { return false };
     let into_function = code.function_at(address).map(|function| (address - function.start) as usize);
     // Outside a known function, the decoder synchronizes with the instruction boundaries within a few instructions.
-    let start = site.saturating_sub(into_function.unwrap_or(128));
+    let start = site.saturating_sub(into_function.unwrap_or(BYTES_TO_SYNCHRONIZE));
     let decoder = Decoder::with_ip(64, &bytes[start..], start as u64, DecoderOptions::NONE);
     let mut instructions = decoder.into_iter().skip_while(|instruction| instruction.next_ip() <= site as u64);
     let is_there = instructions.next().is_some_and(|instruction| {
-        instruction.next_ip() == site as u64 + 3
+        instruction.next_ip() == site as u64 + LENGTH
             && matches!(instruction.mnemonic(), Mnemonic::Rdrand | Mnemonic::Rdseed | Mnemonic::Rdpid)
     });
     // Outside a known function, the bytes could still be data. Real code goes on to test the carry flag, which reports

@@ -89,25 +89,38 @@ pub(crate) struct Fault {
     pub(crate) error: u64,
 }
 
+// The processor's numbers of exceptions.
+const DEBUG_EXCEPTION: u64 = 1;
+const BREAKPOINT_EXCEPTION: u64 = 3;
+pub(crate) const PAGE_FAULT: u64 = 14;
+
+// The bits of a page fault's error code.
+const WRITE_ACCESS: u64 = 0x2;
+const USER_ACCESS: u64 = 0x4;
+const FETCH_ACCESS: u64 = 0x10;
+
+/// Linux's code for a SIGSEGV at an address that isn't mapped.
+const SEGV_MAPERR: i32 = 1;
+
 impl Fault {
     /// Whether the program has written to a page that it may not write.
     pub(crate) fn is_write(&self) -> bool {
-        self.is_of_page() && self.error & 2 != 0
+        self.is_of_page() && self.error & WRITE_ACCESS != 0
     }
 
     /// Whether the program tried to execute a page that isn't executable.
     pub(crate) fn is_fetch(&self) -> bool {
-        self.is_of_page() && self.error & 0x10 != 0
+        self.is_of_page() && self.error & FETCH_ACCESS != 0
     }
 
     /// Whether this is a page fault at `address`.
     pub(crate) fn is_of_page(&self) -> bool {
-        self.signal == libc::SIGSEGV && self.exception == 14
+        self.signal == libc::SIGSEGV && self.exception == PAGE_FAULT
     }
 
     /// Whether the fault came from `int3`, in which case `rip` points after the instruction.
     pub(crate) fn is_breakpoint(&self) -> bool {
-        self.signal == libc::SIGTRAP && self.exception == 3
+        self.signal == libc::SIGTRAP && self.exception == BREAKPOINT_EXCEPTION
     }
 }
 
@@ -130,7 +143,7 @@ pub(crate) fn run(context: &mut Context) -> Trap {
     match run_with(context, FIXED_FLAGS) {
         // The program restored flags that it saved while being single-stepped. That depends on real time, so it must
         // not notice.
-        Trap::Fault(Fault { signal: libc::SIGTRAP, exception: 1, .. }) => Trap::Tick,
+        Trap::Fault(Fault { signal: libc::SIGTRAP, exception: DEBUG_EXCEPTION, .. }) => Trap::Tick,
         trap => trap,
     }
 }
@@ -138,16 +151,23 @@ pub(crate) fn run(context: &mut Context) -> Trap {
 /// Runs at most one instruction.
 pub(crate) fn step(context: &mut Context) -> Trap {
     match run_with(context, FIXED_FLAGS | TRAP_FLAG) {
-        Trap::Fault(Fault { signal: libc::SIGTRAP, exception: 1, .. }) => Trap::Stepped,
+        Trap::Fault(Fault { signal: libc::SIGTRAP, exception: DEBUG_EXCEPTION, .. }) => Trap::Stepped,
         trap => trap,
     }
 }
 
 fn run_with(context: &mut Context, flags: u64) -> Trap {
+    // Report a fault instead of entering a context that points into the kernel or that the processor can't load.
     let is_canonical = |address: u64| (address as i64) << 16 >> 16 == address as i64;
     if PROGRAM_END <= context.registers.rip || !is_canonical(context.fs) || !is_canonical(context.gs) {
         let address = context.registers.rip;
-        return Trap::Fault(Fault { signal: libc::SIGSEGV, code: 1, address, exception: 14, error: 0x14 });
+        return Trap::Fault(Fault {
+            signal: libc::SIGSEGV,
+            code: SEGV_MAPERR,
+            address,
+            exception: PAGE_FAULT,
+            error: FETCH_ACCESS | USER_ACCESS,
+        });
     }
     context.registers.flags = context.registers.flags & PROGRAM_FLAGS | flags;
     let pointer = &raw mut *context;
@@ -279,6 +299,7 @@ unsafe extern "C" fn on_signal(signal: i32, information: &Information, frame: &m
     let running = RUNNING.load(Relaxed);
     if running.is_null() {
         if frame.registers.rip == &raw const seaworthy_copy_may_fault as u64 {
+            // Skip the two bytes of `rep movsb`.
             frame.registers.rip += 2;
             return;
         }
@@ -319,6 +340,7 @@ pub(super) fn catch_traps() -> Result<(), Errno> {
 /// Starts a timer that causes [`Trap::Tick`] after every 4 ms of this real process's CPU time. A fork doesn't inherit
 /// it.
 pub(super) fn start_ticks() {
+    // Linux's `itimerval`: the interval and the first delay, each in seconds and microseconds.
     let period: [u64; 4] = [0, 4_000, 0, 4_000];
     // SAFETY: The call only reads the period.
     let _ = unsafe { call(libc::SYS_setitimer, [libc::ITIMER_VIRTUAL as u64, &raw const period as u64]) };

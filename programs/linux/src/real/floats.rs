@@ -22,9 +22,19 @@ const LEGACY_END: usize = 416;
 /// The first word of the header has a bit for each component that is not in its initial state.
 const HEADER: Range<usize> = 512..576;
 
-/// The components that this processor has, and the byte ranges of the ones after the header. It doesn't point into the
-/// shared heap.
-static LAYOUT: LazyLock<(u64, [Range<usize>; 20])> = LazyLock::new(|| {
+// The control words of x87 and SSE in a new program.
+const INITIAL_X87_CONTROL: u16 = 0x37f;
+const INITIAL_SSE_CONTROL: u32 = 0x1f80;
+
+struct Layout {
+    /// A bit for each component that this processor has.
+    present: u64,
+    /// The byte range of each component. It is empty unless the component is present and comes after the header.
+    places: [Range<usize>; 20],
+}
+
+/// This processor's layout. It doesn't point into the shared heap.
+static LAYOUT: LazyLock<Layout> = LazyLock::new(|| {
     // SAFETY: `confinement` has checked that the processor has `xsave`.
     let present = unsafe { _xgetbv(0) } & u64::from(COMPONENTS);
     let place = |component: usize| {
@@ -34,7 +44,7 @@ static LAYOUT: LazyLock<(u64, [Range<usize>; 20])> = LazyLock::new(|| {
         let answer = __cpuid_count(0xd, component as u32);
         answer.ebx as usize..(answer.ebx + answer.eax) as usize
     };
-    (present, std::array::from_fn(place))
+    Layout { present, places: std::array::from_fn(place) }
 });
 
 /// Queries the processor for [`LAYOUT`]. It must be called before `cpuid` traps.
@@ -51,15 +61,15 @@ impl Floats {
     /// The state of a new program, and of a signal handler.
     pub(crate) fn initial() -> Self {
         let mut bytes = [0; SIZE];
-        bytes[..2].copy_from_slice(&0x37f_u16.to_le_bytes());
-        bytes[CONTROL].copy_from_slice(&0x1f80_u32.to_le_bytes());
+        bytes[..2].copy_from_slice(&INITIAL_X87_CONTROL.to_le_bytes());
+        bytes[CONTROL].copy_from_slice(&INITIAL_SSE_CONTROL.to_le_bytes());
         Self(bytes)
     }
 
     /// Takes bytes that a program may have changed, and clears what `xrstor` would refuse.
     pub(crate) fn from_bytes(bytes: [u8; SIZE]) -> Self {
         let mut floats = Self(bytes);
-        let in_use = floats.in_use() & LAYOUT.0;
+        let in_use = floats.in_use() & LAYOUT.present;
         floats.0[CONTROL][2..].fill(0);
         floats.0[HEADER].fill(0);
         floats.0[HEADER][..8].copy_from_slice(&in_use.to_le_bytes());
@@ -74,7 +84,7 @@ impl Floats {
         bytes[..LEGACY_END].copy_from_slice(&self.0[..LEGACY_END]);
         bytes[LAST_X87_INSTRUCTION].fill(0);
         bytes[CONTROL_MASK].copy_from_slice(&0xffff_u32.to_le_bytes());
-        for (component, place) in LAYOUT.1.iter().enumerate() {
+        for (component, place) in LAYOUT.places.iter().enumerate() {
             if self.in_use() >> component & 1 == 1 && self.0[place.clone()] != bytes[place.clone()] {
                 bytes[place.clone()].copy_from_slice(&self.0[place.clone()]);
                 shown |= 1 << component;

@@ -17,7 +17,7 @@ const SIZE: usize = 16 << 30;
 const ADDRESSES_NEEDED: u64 = SIZE as u64 + (4 << 30);
 const PAGE: usize = 4096;
 /// When a block of at least this size is freed, its pages go back to Linux.
-const LARGE: usize = 8 << 20;
+const RELEASED_BLOCK_SIZE_MIN: usize = 8 << 20;
 
 /// The global allocator of a program that may become a host. Until then, it forwards to the `Usual` allocator.
 #[derive(Debug)]
@@ -53,12 +53,14 @@ pub(crate) fn share() -> Result<(), String> {
     let links = rustix::fs::stat("/proc/self/task")
         .map_err(|error| format!("the host needs /proc: {error}"))?
         .st_nlink;
-    if 3 < links || !header().is_null() {
+    let has_other_threads = 3 < links;
+    if has_other_threads || !header().is_null() {
         return Err("the host needs a process of its own, without threads".into());
     }
     // SAFETY: There is no heap yet, and no other thread.
     unsafe { create() }
         .map_err(|error| format!("the host cannot reserve the addresses of its heap: {error}"))?;
+    // Make one allocation, to check that it comes from the shared heap.
     let mut block = std::hint::black_box(Box::new(0));
     if is_shared(&raw mut *block) {
         Ok(())
@@ -156,7 +158,8 @@ unsafe impl<Usual: GlobalAlloc> GlobalAlloc for Heap<Usual> {
 }
 
 fn block_size(size: usize, layout: Layout) -> usize {
-    size.max(layout.align()).max(16).next_power_of_two()
+    const BLOCK_SIZE_MIN: usize = 16;
+    size.max(layout.align()).max(BLOCK_SIZE_MIN).next_power_of_two()
 }
 
 // SAFETY: A block is aligned to its size or to a page, and is either in one list or handed out. One thread runs at a time.
@@ -185,7 +188,7 @@ unsafe impl GlobalAlloc for SharedHeap {
         let size = block_size(layout.size(), layout);
         // SAFETY: The caller gives the block up. It has room for a pointer, and the header exists since `alloc`.
         unsafe {
-            if LARGE <= size {
+            if RELEASED_BLOCK_SIZE_MIN <= size {
                 let _ = call(libc::SYS_madvise, [block as u64, size as u64, libc::MADV_REMOVE as u64]);
             }
             let list = &mut (*header()).free[size.ilog2() as usize];

@@ -57,10 +57,11 @@ fn own_memory(address: u64, length: usize) -> io::Result<File> {
 }
 
 /// The start and length of a range, if it is mappable.
-fn checked(range: &Range<u64>) -> Result<(u64, u64), Errno> {
+fn start_and_length(range: &Range<u64>) -> Result<(u64, u64), Errno> {
     if is_mappable(range) { Ok((range.start, range.end - range.start)) } else { Err(Errno::NOMEM) }
 }
 
+/// Refuses executable pages above [`PROGRAM_END`].
 fn check_protection(range: &Range<u64>, protection: i32) -> Result<(), Errno> {
     if protection & libc::PROT_EXEC == 0 || range.end <= PROGRAM_END { Ok(()) } else { Err(Errno::PERM) }
 }
@@ -72,10 +73,13 @@ pub(crate) fn map(
     is_shared: bool,
     file: Option<(BorrowedFd<'_>, u64)>,
 ) -> Result<(), Errno> {
-    let (start, length) = checked(range)?;
+    let (start, length) = start_and_length(range)?;
     check_protection(range, protection)?;
     let sharing = if is_shared { libc::MAP_SHARED } else { libc::MAP_PRIVATE };
-    let (kind, fd, offset) = file.map_or((libc::MAP_ANONYMOUS, -1, 0), |(fd, at)| (0, fd.as_raw_fd(), at));
+    let (kind, fd, offset) = match file {
+        Some((fd, offset)) => (libc::MAP_FILE, fd.as_raw_fd(), offset),
+        None => (libc::MAP_ANONYMOUS, -1, 0),
+    };
     let flags = libc::MAP_FIXED | libc::MAP_NORESERVE | sharing | kind;
     // SAFETY: The range is the program's.
     unsafe { call(libc::SYS_mmap, [start, length, protection as u64, flags as u64, fd as u64, offset]) }
@@ -83,20 +87,20 @@ pub(crate) fn map(
 }
 
 pub(crate) fn unmap(range: &Range<u64>) -> Result<(), Errno> {
-    let (start, length) = checked(range)?;
+    let (start, length) = start_and_length(range)?;
     // SAFETY: The range is the program's.
     unsafe { call(libc::SYS_munmap, [start, length]) }.map(drop)
 }
 
 pub(crate) fn protect(range: &Range<u64>, protection: i32) -> Result<(), Errno> {
     check_protection(range, protection)?;
-    let (start, length) = checked(range)?;
+    let (start, length) = start_and_length(range)?;
     // SAFETY: The range is the program's.
     unsafe { call(libc::SYS_mprotect, [start, length, protection as u64]) }.map(drop)
 }
 
 pub(crate) fn advise(range: &Range<u64>, advice: i32) -> Result<(), Errno> {
-    let (start, length) = checked(range)?;
+    let (start, length) = start_and_length(range)?;
     // SAFETY: The range is the program's.
     unsafe { call(libc::SYS_madvise, [start, length, advice as u64]) }.map(drop)
 }
@@ -104,8 +108,8 @@ pub(crate) fn advise(range: &Range<u64>, advice: i32) -> Result<(), Errno> {
 /// Moves or resizes a mapping that has this protection.
 pub(crate) fn remap(from: &Range<u64>, to: &Range<u64>, protection: i32) -> Result<(), Errno> {
     check_protection(to, protection)?;
-    let (old, old_length) = checked(from)?;
-    let (new, new_length) = checked(to)?;
+    let (old, old_length) = start_and_length(from)?;
+    let (new, new_length) = start_and_length(to)?;
     let flags = if old == new { 0 } else { libc::MREMAP_MAYMOVE | libc::MREMAP_FIXED };
     // SAFETY: Both ranges are the program's.
     unsafe { call(libc::SYS_mremap, [old, old_length, new_length, flags as u64, new]) }.map(drop)

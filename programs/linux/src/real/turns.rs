@@ -44,6 +44,7 @@ impl Turn {
     }
 
     fn wait(self) {
+        // The first process wakes once a second, to notice a child that was killed while it had the turn.
         let second: [u64; 2] = [1, 0];
         let timeout = if is_first() { &raw const second as u64 } else { 0 };
         while self.0.swap(0, Ordering::SeqCst) == 0 {
@@ -133,6 +134,7 @@ fn fork() -> bool {
             b"{\"deadline\":null,\"unsupported\":\"a further real process, which the machine refuses\"}\n",
         ),
     }
+    // Die with the first process, or at once if it is gone already.
     // SAFETY: These calls change no memory.
     unsafe {
         let _ = call(libc::SYS_prctl, [libc::PR_SET_PDEATHSIG as u64, libc::SIGKILL as u64]);
@@ -191,6 +193,7 @@ pub(crate) fn abandon(mut line: &[u8]) -> ! {
 
 /// Ends the host if the simulator is gone.
 pub(crate) fn quit_if_orphaned() {
+    // No events are requested, so `poll` reports stdout only if it has an error, such as a pipe without a reader.
     let mut output = libc::pollfd { fd: 1, events: 0, revents: 0 };
     // SAFETY: The structure is valid during the call.
     if unsafe { call(libc::SYS_poll, [&raw mut output as u64, 1, 0]) } == Ok(1) {

@@ -15,6 +15,11 @@ const RED_ZONE: u64 = 128;
 /// The maximum size of a frame, including its alignment.
 pub(crate) const LEAST_STACK: u64 = (size_of::<Frame>() + floats::SIZE + 80) as u64;
 const DIRECTION_FLAG: u64 = 0x400;
+const RETURN_ADDRESS_SIZE: u64 = 8;
+const STACK_ALIGNMENT: u64 = 16;
+const FLOATS_ALIGNMENT: u64 = 64;
+/// The values of `cs`, `gs`, `fs` and `ss` in a 64-bit program.
+const SEGMENTS: [u16; 4] = [0x33, 0, 0, 0x2b];
 
 /// Linux's `stack_t`. A size of 0 means that there is no alternate stack.
 #[derive(Clone, Copy, Debug, Default, Pod, Zeroable)]
@@ -27,6 +32,7 @@ pub(super) struct AlternateStack {
 }
 
 impl AlternateStack {
+    /// Whether a stack pointer is above the start and at most at the end, where an empty stack's pointer is.
     fn holds(&self, stack_pointer: Address) -> bool {
         stack_pointer.wrapping_sub(self.start).wrapping_sub(1) < self.size
     }
@@ -82,11 +88,11 @@ impl Kernel {
         let HandledFault { origin, information, frame, is_blocked } = signals.fault?;
         // A handler can also leave by a jump or an exception. Then the thread has another stack, mask or frame.
         let stack = signals.alternate_stack;
-        let is_below = rsp <= frame + 8 && stack.holds(rsp) == stack.holds(frame);
+        let is_below_frame = rsp <= frame + RETURN_ADDRESS_SIZE && stack.holds(rsp) == stack.holds(frame);
         let stored = self.memory.peek::<Frame>(frame).ok()?.information;
         let is_intact = bytemuck::bytes_of(&stored) == bytemuck::bytes_of(&information);
-        let has_mask = !is_blocked || signals.mask & bit(information.signal) != 0;
-        (is_below && is_intact && has_mask).then_some((information.signal, origin))
+        let has_mask_of_handler = !is_blocked || signals.mask & bit(information.signal) != 0;
+        (is_below_frame && is_intact && has_mask_of_handler).then_some((information.signal, origin))
     }
 
     /// Makes the current thread continue in a signal's handler.
@@ -138,17 +144,19 @@ impl Kernel {
         } else {
             registers.rsp.wrapping_sub(RED_ZONE)
         };
-        let floats = top.wrapping_sub(floats::SIZE as u64) & !63;
+        let floats = top.wrapping_sub(floats::SIZE as u64) & !(FLOATS_ALIGNMENT - 1);
         // A function expects its stack to be aligned before its return address is pushed.
-        let address = (floats.wrapping_sub(size_of::<Frame>() as u64) & !15).wrapping_sub(8);
-        if (changes_stack || stack.holds(registers.rsp)) && !stack.holds(address) {
+        let address = (floats.wrapping_sub(size_of::<Frame>() as u64) & !(STACK_ALIGNMENT - 1))
+            .wrapping_sub(RETURN_ADDRESS_SIZE);
+        let uses_alternate_stack = changes_stack || stack.holds(registers.rsp);
+        if uses_alternate_stack && !stack.holds(address) {
             return Err(Errno::FAULT.into());
         }
         let mask = thread.signals.saved_mask.unwrap_or(thread.signals.mask);
         let context = SavedContext {
             alternate_stack: stack.seen_from(registers.rsp),
             registers,
-            segments: [0x33, 0, 0, 0x2b],
+            segments: SEGMENTS,
             error: fault.map_or(0, |fault| fault.error),
             exception: fault.map_or(0, |fault| fault.exception),
             old_mask: mask,
@@ -167,7 +175,7 @@ impl Kernel {
         // The handler's return has removed the return address.
         let rsp = self.thread().context.registers.rsp;
         let saved: SavedContext = self.memory.peek(rsp)?;
-        self.thread_mut().signals.fault.take_if(|fault| fault.frame + 8 == rsp);
+        self.thread_mut().signals.fault.take_if(|fault| fault.frame + RETURN_ADDRESS_SIZE == rsp);
         let floats = match saved.floats {
             0 => Floats::initial(),
             address => Floats::from_bytes(self.memory.peek(address)?),
@@ -184,7 +192,10 @@ impl Kernel {
 pub(crate) fn interrupted_registers(kernel: &Kernel, registers: &Registers) -> Option<Registers> {
     /// `mov rax, 15` and `syscall`, which all C libraries and Go use to return from a handler.
     const RESTORER: [u8; 9] = [0x48, 0xc7, 0xc0, 0x0f, 0, 0, 0, 0x0f, 0x05];
-    kernel.memory.peek(registers.rip).ok().filter(|code: &[u8; 9]| *code == RESTORER)?;
+    let code: [u8; RESTORER.len()] = kernel.memory.peek(registers.rip).ok()?;
+    if code != RESTORER {
+        return None;
+    }
     kernel.memory.peek(registers.rsp).ok().map(|saved: SavedContext| saved.registers)
 }
 

@@ -20,6 +20,8 @@ use std::ops::RangeInclusive;
 pub(crate) const SIGNALS: RangeInclusive<i32> = 1..=64;
 /// The first real-time signal. Only these signals can be pending more than once.
 const FIRST_REAL_TIME: i32 = 32;
+/// The size of a signal set, in bytes.
+const SET_SIZE: u64 = 8;
 const UNBLOCKABLE: u64 = bit(SIGKILL) | bit(SIGSTOP);
 // The handler values `SIG_DFL` and `SIG_IGN`.
 const DEFAULT: u64 = 0;
@@ -99,6 +101,11 @@ impl Action {
     fn has(&self, flag: i32) -> bool {
         self.flags & u64::from(flag as u32) != 0
     }
+
+    /// Whether the signal runs a function of the program.
+    fn has_function(&self) -> bool {
+        ![DEFAULT, IGNORE].contains(&self.handler)
+    }
 }
 
 /// Signals that were sent and not yet taken.
@@ -110,9 +117,11 @@ impl Pending {
         self.0.iter().fold(0, |set, information| set | bit(information.signal))
     }
 
+    /// Adds a signal, unless it merges with a pending one: a standard signal or one timer's signal is pending only once.
     fn add(&mut self, new: SignalInfo) {
         let is_same = |old: &SignalInfo| {
-            let is_same_timer = (old.code, new.code, old.pid) == (libc::SI_TIMER, libc::SI_TIMER, new.pid);
+            let is_same_timer =
+                old.code == libc::SI_TIMER && new.code == libc::SI_TIMER && old.pid == new.pid;
             old.signal == new.signal && (new.signal < FIRST_REAL_TIME || is_same_timer)
         };
         if !self.0.iter().any(is_same) {
@@ -212,16 +221,20 @@ impl Kernel {
     pub(crate) fn send_signal(&mut self, pid: Pid, tid: Option<Pid>, information: SignalInfo) {
         let signal = information.signal;
         let is_ignored_by_init = self.is_ignored_by_init(pid, &information);
-        let Some(process) = self.processes.get_mut(&pid).filter(|_| SIGNALS.contains(&signal)) else {
+        if !SIGNALS.contains(&signal) {
             return;
-        };
+        }
+        let Some(process) = self.processes.get_mut(&pid) else { return };
         let Some(&first) = process.threads.first() else { return };
         if signal == SIGKILL && !is_ignored_by_init {
             process.killed.get_or_insert(Exit::Signal(SIGKILL));
             return self.scheduler.wake_thread(first);
         }
         let Some(thread) = self.threads.get_mut(&tid.unwrap_or(first)) else { return };
-        if (is_ignored_by_init || process.signals.ignores(signal)) && thread.signals.mask & bit(signal) == 0 {
+        let is_ignored = is_ignored_by_init || process.signals.ignores(signal);
+        let is_blocked = thread.signals.mask & bit(signal) != 0;
+        // A blocked signal is kept even if it is ignored, because the action may change before it is unblocked.
+        if is_ignored && !is_blocked {
             return;
         }
         self.scheduler.wake(Channel::SIGNALS);
@@ -241,13 +254,14 @@ impl Kernel {
     /// - Its own SIGABRT, because `abort` would go on to an instruction that looks like a crash.
     fn is_ignored_by_init(&self, pid: Pid, information: &SignalInfo) -> bool {
         let signal = information.signal;
-        let init = self.processes.get(&pid).filter(|_| pid == INIT && SIGNALS.contains(&signal));
-        init.is_some_and(|init| {
-            let is_abort = signal == libc::SIGABRT && matches!(information.origin(), Origin::Process(INIT));
-            init.signals.action(signal).handler == DEFAULT
-                && init.signals.sent_by_driver & bit(signal) == 0
-                && !is_abort
-        })
+        if pid != INIT || !SIGNALS.contains(&signal) {
+            return false;
+        }
+        let Some(init) = self.processes.get(&pid) else { return false };
+        let is_abort = signal == libc::SIGABRT && matches!(information.origin(), Origin::Process(INIT));
+        init.signals.action(signal).handler == DEFAULT
+            && init.signals.sent_by_driver & bit(signal) == 0
+            && !is_abort
     }
 
     /// Sends a signal from the driver.
@@ -295,9 +309,9 @@ impl Kernel {
             SIGNALS.filter(|signal| process.action(*signal).handler == handler).map(bit).sum::<u64>()
         };
         [
-            ("SigPnd", thread.map_or(0, |it| it.pending.set())),
+            ("SigPnd", thread.map_or(0, |thread| thread.pending.set())),
             ("ShdPnd", process.pending.set()),
-            ("SigBlk", thread.map_or(0, |it| it.mask)),
+            ("SigBlk", thread.map_or(0, |thread| thread.mask)),
             ("SigIgn", with(IGNORE)),
             ("SigCgt", !(with(IGNORE) | with(DEFAULT))),
         ]
@@ -320,7 +334,10 @@ impl Kernel {
 
     /// The first due signal that has an effect.
     fn interruption(&self) -> Option<i32> {
-        let due = Some(self.due_signals()).filter(|due| *due != 0)?;
+        let due = self.due_signals();
+        if due == 0 {
+            return None;
+        }
         SIGNALS.into_iter().find(|signal| due & bit(*signal) != 0 && !self.process().signals.ignores(*signal))
     }
 
@@ -361,7 +378,7 @@ impl Kernel {
     }
 
     fn read_signal_set(&mut self, address: Address, size: u64) -> Result<u64> {
-        if size == 8 { self.memory.read(address) } else { Err(Errno::INVAL.into()) }
+        if size == SET_SIZE { self.memory.read(address) } else { Err(Errno::INVAL.into()) }
     }
 
     /// Acts on a due signal of the current thread. Returns `true` if there is none, so that its program can run.
@@ -372,6 +389,7 @@ impl Kernel {
             signals.is_chosen = false;
             let has_saved_mask = signals.saved_mask.is_some();
             self.restore_signal_mask();
+            // The restored mask may unblock a signal, so the caller must check again before the program runs.
             return !has_saved_mask;
         }
         let information = self.take_signal(due).expect("a due signal is pending");
@@ -392,7 +410,7 @@ impl Kernel {
     /// Sends the signal of a failed instruction. It can be neither blocked nor ignored.
     pub(crate) fn signal_fault(&mut self, fault: &Fault) {
         let is_blocked = self.thread().signals.mask & bit(fault.signal) != 0;
-        if is_blocked || self.process().signals.action(fault.signal).handler <= IGNORE {
+        if is_blocked || !self.process().signals.action(fault.signal).has_function() {
             self.die(fault.signal, Origin::Instruction(*fault));
         } else {
             self.enter_handler(&SignalInfo::from_fault(fault), Some(fault));
@@ -402,6 +420,6 @@ impl Kernel {
     /// Whether a process handles a signal, or blocks it in order to wait for it.
     pub(crate) fn expects_signal(&self, process: &Process, signal: i32) -> bool {
         let blocks = |tid: &Pid| self.threads[tid].signals.mask & bit(signal) != 0;
-        IGNORE < process.signals.action(signal).handler || process.threads.first().is_some_and(blocks)
+        process.signals.action(signal).has_function() || process.threads.first().is_some_and(blocks)
     }
 }

@@ -1,6 +1,6 @@
 //! Implements the system calls that send, block and wait for signals, and that install their handlers.
 
-use super::{Action, SIGNALS, SignalInfo, UNBLOCKABLE, bit};
+use super::{Action, SET_SIZE, SIGNALS, SignalInfo, UNBLOCKABLE, bit};
 use crate::kernel::Kernel;
 use crate::memory::Address;
 use crate::outcome::{Errno, Outcome, Wait};
@@ -10,7 +10,7 @@ use crate::time::clock::Timespec;
 
 pub(crate) fn sigaction(kernel: &mut Kernel, signal: i32, new: Address, old: Address, size: u64) -> Outcome {
     let new = kernel.memory.read_optional::<Action>(new)?;
-    if size != 8 || !SIGNALS.contains(&signal) || new.is_some() && bit(signal) & UNBLOCKABLE != 0 {
+    if size != SET_SIZE || !SIGNALS.contains(&signal) || (new.is_some() && bit(signal) & UNBLOCKABLE != 0) {
         return Err(Errno::INVAL.into());
     }
     let pid = kernel.pid();
@@ -31,7 +31,7 @@ pub(crate) fn sigaction(kernel: &mut Kernel, signal: i32, new: Address, old: Add
 }
 
 pub(crate) fn sigprocmask(kernel: &mut Kernel, how: i32, new: Address, old: Address, size: u64) -> Outcome {
-    if size != 8 {
+    if size != SET_SIZE {
         return Err(Errno::INVAL.into());
     }
     let previous = kernel.thread().signals.mask;
@@ -58,6 +58,7 @@ pub(crate) fn pause(_: &mut Kernel) -> Outcome {
 }
 
 pub(crate) fn sigsuspend(kernel: &mut Kernel, mask: Address, size: u64) -> Outcome {
+    // Check the pointer here, because `use_signal_mask` accepts null.
     kernel.read_signal_set(mask, size)?;
     kernel.use_signal_mask(mask, size)?;
     pause(kernel)

@@ -143,14 +143,18 @@ pub(crate) fn is_cpu_clock(clock: i32) -> bool {
 
 /// Reads any clock, including the CPU-time clocks.
 pub(crate) fn read_any(kernel: &Kernel, clock: i32) -> Result<u64> {
+    // A negative clock has the inverted id of its thread or process above its lowest bits. The id 0 means the caller.
+    const THREAD_BIT: i32 = 4;
+    const ID_SHIFT: u32 = 3;
     let (is_thread_clock, id) = match clock {
         libc::CLOCK_PROCESS_CPUTIME_ID => (false, 0),
         libc::CLOCK_THREAD_CPUTIME_ID => (true, 0),
-        ..0 => (clock & 4 != 0, !(clock >> 3)),
+        ..0 => (clock & THREAD_BIT != 0, !(clock >> ID_SHIFT)),
         _ => return kernel.clock.read(clock),
     };
     let time = if is_thread_clock {
-        kernel.threads.get(&if id == 0 { kernel.tid() } else { id }).map(|thread| thread.cpu_time)
+        let tid = if id == 0 { kernel.tid() } else { id };
+        kernel.threads.get(&tid).map(|thread| thread.cpu_time)
     } else {
         kernel.find_process(id).ok().map(|process| kernel.cpu_time(process))
     };
@@ -163,6 +167,7 @@ pub(crate) fn clock_gettime(kernel: &mut Kernel, clock: i32, time: Address) -> O
 }
 
 pub(crate) fn clock_getres(kernel: &mut Kernel, clock: i32, resolution: Address) -> Outcome {
+    // Only check that the clock exists.
     read_any(kernel, clock)?;
     kernel.memory.write_optional(resolution, &Timespec::of(1))?;
     Ok(0)
@@ -197,7 +202,8 @@ pub(crate) fn getrusage(kernel: &mut Kernel, who: i32, usage: Address) -> Outcom
 }
 
 pub(crate) fn nanosleep(kernel: &mut Kernel, duration: Address, left: Address) -> Outcome {
-    clock_nanosleep(kernel, CLOCK_MONOTONIC, 0, duration, left)
+    const RELATIVE: i32 = 0;
+    clock_nanosleep(kernel, CLOCK_MONOTONIC, RELATIVE, duration, left)
 }
 
 pub(crate) fn clock_nanosleep(
@@ -209,6 +215,7 @@ pub(crate) fn clock_nanosleep(
 ) -> Outcome {
     let now = kernel.clock.now();
     let time = kernel.memory.read::<Timespec>(time)?.nanoseconds()?;
+    // This also rejects an invalid clock for a relative sleep.
     let absolute = kernel.clock.deadline_at(clock, time)?;
     let is_absolute = flags & libc::TIMER_ABSTIME != 0;
     let deadline = if is_absolute { absolute } else { kernel.attempt().began + time };

@@ -14,6 +14,11 @@ use bytemuck::{Pod, Zeroable};
 /// The CPU time that reading a CPU-time timer costs, so that a loop that computes and polls the timer ends soon.
 const POLLING_TIME: u64 = SECOND / 1_000;
 
+const NANOSECOND: u64 = 1;
+const MICROSECOND: u64 = 1_000;
+/// The interval of a timer that expires only once.
+const NO_INTERVAL: u64 = 0;
+
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Timer {
     clock: i32,
@@ -41,7 +46,7 @@ struct Notification {
 
 impl Timer {
     fn new(clock: i32, information: SignalInfo, thread: Option<Pid>) -> Self {
-        Self { clock, information, thread, expiry: None, interval: 0, overruns: 0 }
+        Self { clock, information, thread, expiry: None, interval: NO_INTERVAL, overruns: 0 }
     }
 
     fn counts_cpu(&self) -> bool {
@@ -90,6 +95,7 @@ impl Kernel {
         };
         // The alarm may be that of a timer which `execve` has deleted.
         let Some(expiry) = timer.expiry.take_if(|expiry| *expiry <= now) else { return };
+        // Arm the timer again if it has an interval. The division fails for `NO_INTERVAL`.
         if let Some(overruns) = (now - expiry).checked_div(timer.interval) {
             let next = expiry.saturating_add((overruns + 1) * timer.interval);
             timer.overruns = overruns;
@@ -136,8 +142,9 @@ impl Kernel {
             _ => return Err(Errno::INVAL.into()),
         };
         let timer = Timer::new(clock, SignalInfo::from_kernel(signal), None);
-        self.process_mut().timers.entry(!kind).or_insert(timer);
-        Ok(!kind)
+        let id = -1 - kind;
+        self.process_mut().timers.entry(id).or_insert(timer);
+        Ok(id)
     }
 }
 
@@ -145,13 +152,14 @@ pub(crate) fn alarm(kernel: &mut Kernel, seconds: u32) -> Outcome {
     let id = kernel.interval_timer(libc::ITIMER_REAL)?;
     let now = kernel.clock.now();
     let [_, left] = kernel.timer(id)?.setting(now, SECOND);
-    kernel.set_timer(id, (seconds != 0).then(|| now + u64::from(seconds) * SECOND), 0)?;
+    let expiry = if seconds == 0 { None } else { Some(now + u64::from(seconds) * SECOND) };
+    kernel.set_timer(id, expiry, NO_INTERVAL)?;
     Ok((left + SECOND / 2) / SECOND)
 }
 
 pub(crate) fn getitimer(kernel: &mut Kernel, kind: i32, old: Address) -> Outcome {
     let id = kernel.interval_timer(kind)?;
-    let setting = kernel.poll_timer(id, 1_000)?;
+    let setting = kernel.poll_timer(id, MICROSECOND)?;
     kernel.memory.write(old, &setting.map(Timeval::of))?;
     Ok(0)
 }
@@ -165,7 +173,8 @@ pub(crate) fn setitimer(kernel: &mut Kernel, kind: i32, new: Address, old: Addre
     }
     let id = kernel.interval_timer(kind)?;
     let timer = *kernel.timer(id)?;
-    kernel.set_timer(id, (value != 0).then(|| kernel.time_of(&timer) + value), interval)?;
+    let expiry = if value == 0 { None } else { Some(kernel.time_of(&timer) + value) };
+    kernel.set_timer(id, expiry, interval)?;
     Ok(0)
 }
 
@@ -173,15 +182,17 @@ pub(crate) fn timer_create(kernel: &mut Kernel, clock: i32, event: Address, id_a
     /// The C library's clock id for the calling thread's CPU time. A specific thread's id goes above the low three
     /// bits.
     const OF_CALLER: i32 = -2;
+    // Check that the clock exists.
     clock::read_any(kernel, clock)?;
+    // Name the calling thread in its clock, because other threads read the timer too.
     let clock = if [OF_CALLER, libc::CLOCK_THREAD_CPUTIME_ID].contains(&clock) {
-        OF_CALLER ^ kernel.tid() << 3
+        OF_CALLER ^ (kernel.tid() << 3)
     } else {
         clock
     };
     let id = kernel.process().timers.last_key_value().map_or(0, |(last, _)| (last + 1).max(0));
-    let usual = Notification { value: id as u64, signal: libc::SIGALRM, ..Notification::zeroed() };
-    let event = kernel.memory.read_optional(event)?.unwrap_or(usual);
+    let default_event = Notification { value: id as u64, signal: libc::SIGALRM, ..Notification::zeroed() };
+    let event = kernel.memory.read_optional(event)?.unwrap_or(default_event);
     let (signal, thread) = match event.kind {
         libc::SIGEV_NONE => (0, None),
         _ if !signals::SIGNALS.contains(&event.signal) => return Err(Errno::INVAL.into()),
@@ -213,13 +224,13 @@ pub(crate) fn timer_settime(kernel: &mut Kernel, id: i32, flags: i32, new: Addre
         _ => kernel.clock.deadline_at(timer.clock, value)?,
     };
     kernel.set_timer(id, (value != 0).then_some(expiry), interval)?;
-    kernel.memory.write_optional(old, &timer.setting(now, 1).map(Timespec::of))?;
+    kernel.memory.write_optional(old, &timer.setting(now, NANOSECOND).map(Timespec::of))?;
     Ok(0)
 }
 
 pub(crate) fn timer_gettime(kernel: &mut Kernel, id: i32, old: Address) -> Outcome {
     posix_timer(kernel, id)?;
-    let setting = kernel.poll_timer(id, 1)?;
+    let setting = kernel.poll_timer(id, NANOSECOND)?;
     kernel.memory.write(old, &setting.map(Timespec::of))?;
     Ok(0)
 }
@@ -230,7 +241,7 @@ pub(crate) fn timer_getoverrun(kernel: &mut Kernel, id: i32) -> Outcome {
 
 pub(crate) fn timer_delete(kernel: &mut Kernel, id: i32) -> Outcome {
     posix_timer(kernel, id)?;
-    kernel.set_timer(id, None, 0)?;
+    kernel.set_timer(id, None, NO_INTERVAL)?;
     kernel.process_mut().timers.remove(&id);
     Ok(0)
 }

@@ -1,7 +1,7 @@
 //! Implements the system calls that get and set a thread's user ids, group ids and supplementary groups.
 
 use super::capability::{OF_FILES, SETGID, SETUID};
-use super::{Ids, KEEP_CAPABILITIES, NO_SETUID_FIXUP, permit};
+use super::{Ids, KEEP_CAPABILITIES, NO_SETUID_FIXUP, ROOT, permit};
 use crate::kernel::Kernel;
 use crate::memory::Address;
 use crate::outcome::{Errno, Outcome, Result};
@@ -9,6 +9,7 @@ use crate::outcome::{Errno, Outcome, Result};
 /// The id -1, which leaves an id as it is.
 const UNCHANGED: u32 = u32::MAX;
 const GROUPS_MAX: u32 = 65_536;
+const ALL_CAPABILITIES: u64 = u64::MAX;
 
 pub(crate) fn getuid(kernel: &mut Kernel) -> Outcome {
     Ok(kernel.credentials().user.real.into())
@@ -23,15 +24,15 @@ pub(crate) fn getresuid(kernel: &mut Kernel, real: Address, effective: Address, 
 }
 
 pub(crate) fn setuid(kernel: &mut Kernel, id: u32) -> Outcome {
-    change_user(kernel, |ids, is_privileged| ids.with_one(id, is_privileged))
+    change_user(kernel, |ids, is_privileged| ids.after_setid(id, is_privileged))
 }
 
 pub(crate) fn setreuid(kernel: &mut Kernel, real: u32, effective: u32) -> Outcome {
-    change_user(kernel, |ids, is_privileged| ids.with_two(real, effective, is_privileged))
+    change_user(kernel, |ids, is_privileged| ids.after_setreid(real, effective, is_privileged))
 }
 
 pub(crate) fn setresuid(kernel: &mut Kernel, real: u32, effective: u32, saved: u32) -> Outcome {
-    change_user(kernel, |ids, is_privileged| ids.with_three([real, effective, saved], is_privileged))
+    change_user(kernel, |ids, is_privileged| ids.after_setresid([real, effective, saved], is_privileged))
 }
 
 pub(crate) fn setfsuid(kernel: &mut Kernel, id: u32) -> Outcome {
@@ -53,15 +54,15 @@ pub(crate) fn getresgid(kernel: &mut Kernel, real: Address, effective: Address, 
 }
 
 pub(crate) fn setgid(kernel: &mut Kernel, id: u32) -> Outcome {
-    change_group(kernel, |ids, is_privileged| ids.with_one(id, is_privileged))
+    change_group(kernel, |ids, is_privileged| ids.after_setid(id, is_privileged))
 }
 
 pub(crate) fn setregid(kernel: &mut Kernel, real: u32, effective: u32) -> Outcome {
-    change_group(kernel, |ids, is_privileged| ids.with_two(real, effective, is_privileged))
+    change_group(kernel, |ids, is_privileged| ids.after_setreid(real, effective, is_privileged))
 }
 
 pub(crate) fn setresgid(kernel: &mut Kernel, real: u32, effective: u32, saved: u32) -> Outcome {
-    change_group(kernel, |ids, is_privileged| ids.with_three([real, effective, saved], is_privileged))
+    change_group(kernel, |ids, is_privileged| ids.after_setresid([real, effective, saved], is_privileged))
 }
 
 pub(crate) fn setfsgid(kernel: &mut Kernel, id: u32) -> Outcome {
@@ -72,9 +73,10 @@ pub(crate) fn setfsgid(kernel: &mut Kernel, id: u32) -> Outcome {
 
 pub(crate) fn getgroups(kernel: &mut Kernel, room: i32, address: Address) -> Outcome {
     let groups = kernel.credentials().groups.clone();
-    if room != 0 && room < groups.len() as i32 {
+    let asks_only_for_count = room == 0;
+    if !asks_only_for_count && room < groups.len() as i32 {
         return Err(Errno::INVAL.into());
-    } else if room != 0 && !groups.is_empty() {
+    } else if !asks_only_for_count && !groups.is_empty() {
         kernel.memory.write_bytes(address, bytemuck::cast_slice(&groups))?;
     }
     Ok(groups.len() as u64)
@@ -118,29 +120,29 @@ fn change_user(kernel: &mut Kernel, change: impl FnOnce(Ids, bool) -> Result<Ids
         if own.secure_bits & NO_SETUID_FIXUP != 0 {
             return Ok(0);
         }
-        if old.has(0) && !new.has(0) {
+        if old.has(ROOT) && !new.has(ROOT) {
             own.ambient = 0;
             if own.secure_bits & KEEP_CAPABILITIES == 0 {
                 own.permitted = 0;
                 own.effective = 0;
             }
         }
-        for (old, new, set) in
-            [(old.effective, new.effective, u64::MAX), (old.filesystem, new.filesystem, OF_FILES)]
-        {
-            match (old, new) {
-                (0, 1..) => own.effective &= !set,
-                (1.., 0) => own.effective |= own.permitted & set,
-                _ => {}
+        let mut follow_id = |old_id: u32, new_id: u32, capabilities: u64| {
+            if old_id == ROOT && new_id != ROOT {
+                own.effective &= !capabilities;
+            } else if old_id != ROOT && new_id == ROOT {
+                own.effective |= own.permitted & capabilities;
             }
-        }
+        };
+        follow_id(old.effective, new.effective, ALL_CAPABILITIES);
+        follow_id(old.filesystem, new.filesystem, OF_FILES);
         Ok(0)
     })
 }
 
 impl Ids {
     /// Applies `setuid` or `setgid`.
-    fn with_one(self, id: u32, is_privileged: bool) -> Result<Self> {
+    fn after_setid(self, id: u32, is_privileged: bool) -> Result<Self> {
         if id == UNCHANGED {
             return Err(Errno::INVAL.into());
         }
@@ -149,21 +151,24 @@ impl Ids {
     }
 
     /// Applies `setreuid` or `setregid`.
-    fn with_two(self, real: u32, effective: u32, is_privileged: bool) -> Result<Self> {
+    fn after_setreid(self, real: u32, effective: u32, is_privileged: bool) -> Result<Self> {
         permit(is_privileged || [UNCHANGED, self.real, self.effective].contains(&real))?;
-        let new = self.with_three([real, effective, UNCHANGED], is_privileged)?;
+        let new = self.after_setresid([real, effective, UNCHANGED], is_privileged)?;
         let keeps_saved = real == UNCHANGED && [UNCHANGED, self.real].contains(&effective);
         Ok(if keeps_saved { new } else { Self { saved: new.effective, ..new } })
     }
 
     /// Applies `setresuid` or `setresgid`.
-    fn with_three(self, ids: [u32; 3], is_privileged: bool) -> Result<Self> {
+    fn after_setresid(self, ids: [u32; 3], is_privileged: bool) -> Result<Self> {
         permit(is_privileged || ids.iter().all(|id| *id == UNCHANGED || self.has(*id)))?;
-        let or = |id, old| if id == UNCHANGED { old } else { id };
+        let [real, effective, saved] = ids;
+        let new_or_old = |new, old| if new == UNCHANGED { old } else { new };
+        let effective = new_or_old(effective, self.effective);
         Ok(Self {
-            real: or(ids[0], self.real),
-            saved: or(ids[2], self.saved),
-            ..Self::all(or(ids[1], self.effective))
+            real: new_or_old(real, self.real),
+            effective,
+            saved: new_or_old(saved, self.saved),
+            filesystem: effective,
         })
     }
 

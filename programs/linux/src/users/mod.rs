@@ -11,6 +11,8 @@ use crate::outcome::{Errno, Outcome, Result};
 use crate::process::Pid;
 use std::rc::Rc;
 
+const ROOT: u32 = 0;
+
 /// A user and a group.
 pub(crate) type Owner = [u32; 2];
 
@@ -127,7 +129,7 @@ impl Credentials {
         real.user.filesystem = self.user.real;
         real.group.filesystem = self.group.real;
         if self.secure_bits & NO_SETUID_FIXUP == 0 {
-            real.effective = if self.user.real == 0 { self.permitted } else { 0 };
+            real.effective = if self.user.real == ROOT { self.permitted } else { 0 };
         }
         real
     }
@@ -147,18 +149,21 @@ impl Credentials {
     pub(crate) fn after_exec(&self, given: [Option<u32>; 2]) -> Self {
         let mut new = self.clone();
         for (ids, given) in [&mut new.user, &mut new.group].into_iter().zip(given) {
-            let effective = given.filter(|_| !self.gains_no_privileges).unwrap_or(ids.effective);
+            let effective = match given {
+                Some(id) if !self.gains_no_privileges => id,
+                _ => ids.effective,
+            };
             *ids = Ids { real: ids.real, ..Ids::all(effective) };
         }
         if new.is_set_id() {
             new.ambient = 0;
         }
-        let is_root = self.secure_bits & NO_ROOT == 0 && new.user.has(0);
+        let is_root = self.secure_bits & NO_ROOT == 0 && new.user.has(ROOT);
         new.permitted = if is_root { new.inheritable | new.bounding } else { new.ambient };
         if self.gains_no_privileges {
             new.permitted &= self.permitted;
         }
-        new.effective = if new.user.effective == 0 { new.permitted } else { new.ambient };
+        new.effective = if new.user.effective == ROOT { new.permitted } else { new.ambient };
         new.secure_bits &= !KEEP_CAPABILITIES;
         new
     }
@@ -167,10 +172,12 @@ impl Credentials {
 impl Kernel {
     /// The credentials that the kernel is currently acting for.
     pub(crate) fn credentials(&self) -> &Credentials {
-        let caller = self.threads.get(&self.tid()).filter(|_| self.users.is_in_call);
-        caller.map_or(self.users.command_override.as_ref().unwrap_or(&self.users.first), |thread| {
-            &thread.credentials
-        })
+        if self.users.is_in_call
+            && let Some(caller) = self.threads.get(&self.tid())
+        {
+            return &caller.credentials;
+        }
+        self.users.command_override.as_ref().unwrap_or(&self.users.first)
     }
 
     /// A process's credentials, or the caller's if that process is gone.
@@ -189,7 +196,9 @@ impl Kernel {
     /// Applies `change` to the current thread's credentials, which stay unchanged if it fails.
     fn change_credentials(&mut self, change: impl FnOnce(&mut Credentials) -> Outcome) -> Outcome {
         let mut credentials = self.credentials().clone();
-        change(&mut credentials).inspect(|_| self.set_credentials(credentials))
+        let result = change(&mut credentials)?;
+        self.set_credentials(credentials);
+        Ok(result)
     }
 }
 
