@@ -29,8 +29,12 @@ use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 const STEPS_PER_TICK: u64 = 16;
 /// A loop whose round writes to more pages doesn't count as a spin loop.
 const WRITTEN_PAGES_MAX: usize = 32;
-/// The first pause of a spinning thread, in nanoseconds. It doubles up to nine times while the thread keeps spinning.
+/// The first pause of a spinning thread, in nanoseconds. It doubles while the thread keeps spinning.
 const FIRST_PAUSE: u64 = 20_000;
+const PAUSE_DOUBLINGS_MAX: u32 = 9;
+/// How often a host whose thread doesn't trap checks that the simulator still exists.
+const TICKS_PER_ORPHAN_CHECK: u64 = 64;
+const INSTRUCTION_LENGTH_MAX: usize = 15;
 
 #[derive(Debug, Default)]
 pub(crate) struct SpinSearch {
@@ -46,9 +50,11 @@ impl SpinSearch {
     }
 }
 
-/// The result of a search step. The error is the trap that ended the search, and `Trap::Tick` means that no loop was
-/// found.
+/// The result of a search step. The error is the trap that ended the search, or [`NO_LOOP`].
 type Search<T> = Result<T, Trap>;
+
+/// Ends a search that has found nothing. The thread then goes on as after any tick.
+const NO_LOOP: Trap = Trap::Tick;
 
 /// What is known about one round, or iteration, of a loop while it is single-stepped.
 struct Round {
@@ -68,7 +74,7 @@ impl Kernel {
     pub(crate) fn on_tick(&mut self) -> Option<Trap> {
         self.spin_search.ticks += 1;
         let SpinSearch { ticks, longest_round } = self.spin_search;
-        if ticks.is_multiple_of(64) {
+        if ticks.is_multiple_of(TICKS_PER_ORPHAN_CHECK) {
             turns::quit_if_orphaned();
         }
         if ticks < 2 || !ticks.is_power_of_two() {
@@ -85,7 +91,7 @@ impl Kernel {
     /// Lets the other threads run for a while.
     pub(crate) fn park_spinning(&mut self) {
         let thread = self.thread_mut();
-        let pause = FIRST_PAUSE << thread.spins.min(9);
+        let pause = FIRST_PAUSE << thread.spins.min(PAUSE_DOUBLINGS_MAX);
         let place = thread.context.registers.rip;
         thread.spins = thread.spins.saturating_add(1);
         self.memory.fingerprint.add(place);
@@ -96,8 +102,10 @@ impl Kernel {
 
     /// Succeeds if the current thread is in a round of at most `limit` instructions that changes nothing but counters.
     fn find_loop(&mut self, limit: u64) -> Search<()> {
+        const ALL_BITS: i32 = !0;
         // Decoding is slow and watching memory is slower, so first check that the registers repeat.
         self.repeat_registers(limit, |kernel| kernel.step(None))?;
+        // Decode a second round, to find the counters.
         let mut uses = Uses::new();
         self.repeat_registers(limit, |kernel| {
             kernel.note_instruction(&mut uses);
@@ -108,15 +116,19 @@ impl Kernel {
         let writable =
             self.memory.mappings().filter(|(_, mapping)| mapping.protection & libc::PROT_WRITE != 0);
         let writable = Vec::from_iter(writable.map(|(start, map)| (start..map.end, map.real_protection())));
+        // Run a third round in which the first write to each page traps.
         protect_all(&writable, !libc::PROT_WRITE);
         let hashes = self.measure_round(limit, &mut round);
-        protect_all(&writable, !0);
+        protect_all(&writable, ALL_BITS);
         let hashes = hashes?;
         let after = self.values_of(&round.counters);
-        let steps = after.iter().zip(before).map(|(after, before)| after.wrapping_sub(before));
-        let counters = Vec::from_iter(round.counters.into_iter().zip(steps).filter(|(_, step)| *step != 0));
+        let increments = after.iter().zip(before).map(|(after, before)| after.wrapping_sub(before));
+        let counters = Vec::from_iter(
+            round.counters.into_iter().zip(increments).filter(|(_, increment)| *increment != 0),
+        );
         self.spin_search.longest_round = self.spin_search.longest_round.max(hashes.len() as u64);
-        self.take_steps((0..hashes.len()).min_by_key(|index| hashes[*index]).unwrap_or(0))?;
+        let steps_to_lowest_hash = (0..hashes.len()).min_by_key(|index| hashes[*index]).unwrap_or(0);
+        self.take_steps(steps_to_lowest_hash)?;
         self.skip_rounds(&counters, hashes.len())
     }
 
@@ -138,8 +150,9 @@ impl Kernel {
             Ok(hashes.first() == hashes.last() && kernel.clock.now() == now)
         })?;
         if round.uses.counters() != round.counters {
-            return Err(Trap::Tick);
+            return Err(NO_LOOP);
         }
+        // The last state is the first one again.
         hashes.pop();
         // So far each hash is relative to the memory at the beginning, which depends on the tick.
         let base = round.written.values().fold(0, |sum, hash| sum ^ hash);
@@ -149,7 +162,7 @@ impl Kernel {
     /// Fast-forwards a loop of `length` instructions. Each counter comes with the amount that one round adds.
     fn skip_rounds(&mut self, counters: &[(Address, i64)], length: usize) -> Search<()> {
         let Some(&(first, step)) = counters.first() else { return Ok(()) };
-        let rounds = counters::rounds_to_skip(self.value_at(first), step).ok_or(Trap::Tick)?;
+        let rounds = counters::rounds_to_skip(self.value_at(first), step).ok_or(NO_LOOP)?;
         for (word, step) in counters {
             let value = self.value_at(*word).wrapping_add(rounds.wrapping_mul(*step));
             self.memory.poke(*word, &value.to_ne_bytes()).expect("the loop has written it");
@@ -173,7 +186,7 @@ impl Kernel {
     }
 
     pub(crate) fn instruction_at(&self, address: Address) -> Instruction {
-        let mut code = [0; 15];
+        let mut code = [0; INSTRUCTION_LENGTH_MAX];
         // The read may fail partway, if a shorter instruction is at the end of its mapping.
         let _ = self.memory.peek_into(address, &mut code);
         Decoder::with_ip(64, &code, address, DecoderOptions::NONE).decode()
@@ -198,7 +211,7 @@ impl Kernel {
         while 0 < count {
             match self.step(None) {
                 Ok(()) => count -= 1,
-                // `protect_all` made the watched pages read-only again too.
+                // Allow a write to a watched page and try again, because `protect_all` made those read-only again too.
                 Err(Trap::Fault(fault))
                     if fault.is_write() && self.memory.allow_watched_write(fault.address) => {}
                 Err(trap) => return Err(trap),
@@ -213,7 +226,7 @@ impl Kernel {
                 return Ok(());
             }
         }
-        Err(Trap::Tick)
+        Err(NO_LOOP)
     }
 
     /// Runs one instruction. If a `round` is given, all memory is read-only, and this function allows and records the
@@ -226,6 +239,7 @@ impl Kernel {
                     self.hide_trap_flag(&before);
                     return Ok(());
                 }
+                // The tick came before the instruction ran, so try again.
                 (Trap::Tick, _) if self.thread().context.registers == before => {}
                 (Trap::Fault(fault), Some(Round { written, counters, .. })) if fault.is_write() => {
                     let page = fault.address - fault.address % PAGE;
@@ -236,11 +250,11 @@ impl Kernel {
                         || written.len() == WRITTEN_PAGES_MAX
                         || written.contains_key(&page)
                     {
-                        return Err(Trap::Tick);
+                        return Err(NO_LOOP);
                     }
                     written.insert(page, self.page_hash(page, counters));
                     if !self.memory.allow_watched_write(page) {
-                        pages::protect(&(page..page + PAGE), protection).map_err(|_| Trap::Tick)?;
+                        pages::protect(&(page..page + PAGE), protection).map_err(|_| NO_LOOP)?;
                     }
                 }
                 (trap, _) => return Err(trap),

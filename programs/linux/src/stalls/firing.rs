@@ -12,6 +12,7 @@ use super::visits::{Spot, Visits};
 use crate::machine::random::Random;
 use crate::memory::{CodePage, PAGE};
 use seaworthy_shared_types::CodePlace;
+use std::ops::RangeInclusive;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 /// How often a thread that no other could overtake passes a selected site before it stalls there.
@@ -28,6 +29,11 @@ const INLINED_SITE_ODDS: u64 = 2;
 const LATER_SITE_ODDS: u64 = 8;
 /// In one run in this many, stalls ignore the lengths that their places specify.
 const DRAWN_LENGTH_ODDS: u64 = 4;
+
+/// A page is selected as if its file had at least one in this many of the code pages in its address space.
+const SMALLEST_FILE_SHARE: u64 = 8;
+/// The length of a stall is a multiple of this many nanoseconds.
+const LENGTH_UNIT: u64 = 100_000;
 
 /// What kind of place a firing stalls a thread at, unless it is aimed at a specific site.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -75,15 +81,16 @@ impl Firing {
         // There is no way to know how many sites a program passes, so the selected share varies widely. The four kinds
         // have the weights 1, 2, 3 and 3.
         let (kind, least_pages, one_in) = match random.below(9) {
-            0 => (Kind::Store, 32, 4 << random.below(7)),
-            1 | 2 => (Kind::Call, 32, 4 << random.below(7)),
-            3..6 => (Kind::Lock, 32, 2 << random.below(6)),
-            _ => (Kind::Publication, 256, 1 << random.below(3)),
+            0 => (Kind::Store, 32, power_of_two(&mut random, 4..=256)),
+            1 | 2 => (Kind::Call, 32, power_of_two(&mut random, 4..=256)),
+            3..6 => (Kind::Lock, 32, power_of_two(&mut random, 2..=64)),
+            _ => (Kind::Publication, 256, power_of_two(&mut random, 1..=4)),
         };
         // A value that is published too early causes harm only when a periodic task or a crash intervenes, so those
         // stalls last longer.
         let halvings = random.below(if kind == Kind::Publication { 3 } else { 8 });
-        let most_passes = if random.below(LATER_PASS_ODDS) == 0 { 2 << random.below(7) } else { 1 };
+        let most_passes =
+            if random.below(LATER_PASS_ODDS) == 0 { power_of_two(&mut random, 2..=128) } else { 1 };
         Self {
             is_short: false,
             reach: Reach::Sites,
@@ -93,7 +100,7 @@ impl Firing {
             lone_passes_left: LONE_PASSES,
             length: length_of(seed, place.as_ref(), (timeout / 2) >> halvings, timeout),
             key: random.next(),
-            pages: least_pages << random.below(4),
+            pages: least_pages * power_of_two(&mut random, 1..=8),
             one_in,
             kind,
             place,
@@ -107,12 +114,12 @@ impl Firing {
         // Out of 16 firings, 2 follow generated code, 3 stall at system calls, and 11 stall at sites.
         let (reach, kind, one_in) = match random.below(16) {
             0 => (Reach::GeneratedCode { needs_input: true }, self.kind, 1),
-            1 => (Reach::GeneratedCode { needs_input: false }, self.kind, 4 << random.below(3)),
-            2..5 => (Reach::SystemCalls, self.kind, 2 << random.below(4)),
-            5 => (Reach::Sites, Kind::Store, 16 << random.below(6)),
-            6..11 => (Reach::Sites, Kind::Call, 8 << random.below(6)),
-            11..15 => (Reach::Sites, Kind::Lock, 2 << random.below(5)),
-            _ => (Reach::Sites, Kind::Publication, 1 << random.below(3)),
+            1 => (Reach::GeneratedCode { needs_input: false }, self.kind, power_of_two(&mut random, 4..=16)),
+            2..5 => (Reach::SystemCalls, self.kind, power_of_two(&mut random, 2..=16)),
+            5 => (Reach::Sites, Kind::Store, power_of_two(&mut random, 16..=512)),
+            6..11 => (Reach::Sites, Kind::Call, power_of_two(&mut random, 8..=256)),
+            11..15 => (Reach::Sites, Kind::Lock, power_of_two(&mut random, 2..=32)),
+            _ => (Reach::Sites, Kind::Publication, power_of_two(&mut random, 1..=4)),
         };
         let paced = (gap << (1 + random.below(4))).min(timeout / SHORT_STALLS_PER_TIMEOUT);
         let length = length_of(seed, self.place.as_ref(), paced, timeout);
@@ -123,7 +130,7 @@ impl Firing {
             one_in,
             length,
             key: random.next(),
-            pages: 32 << random.below(3),
+            pages: power_of_two(&mut random, 32..=128),
             ..self
         }
     }
@@ -154,10 +161,9 @@ impl Firing {
     pub(super) fn aim(&mut self, file: u64, function: Function, place: &CodePlace) {
         let Function { start, is_unchanged, mut sites, inlined } = function;
         let mut random = Random::new(self.key, "place");
+        let uses_inlined = sites.is_empty() || (!inlined.is_empty() && random.below(INLINED_SITE_ODDS) == 0);
         let site = match place.offset {
-            _ if sites.is_empty() || !inlined.is_empty() && random.below(INLINED_SITE_ODDS) == 0 => {
-                inlined[random.below(inlined.len() as u64) as usize]
-            }
+            _ if uses_inlined => inlined[random.below(inlined.len() as u64) as usize],
             None => start + sites[random.below(sites.len() as u64) as usize],
             Some(offset) if is_unchanged => {
                 let before = sites.partition_point(|site| *site <= offset).saturating_sub(1);
@@ -167,7 +173,8 @@ impl Firing {
             }
             Some(offset) => {
                 sites.sort_by_key(|site| site.abs_diff(offset));
-                sites.truncate(2 << random.below(6));
+                let nearest_count = power_of_two(&mut random, 2..=64);
+                sites.truncate(nearest_count as usize);
                 start + sites[random.below(sites.len() as u64) as usize]
             }
         };
@@ -177,7 +184,11 @@ impl Firing {
     /// Counts a thread passing one of the selected sites, and returns whether it stalls there.
     pub(super) fn is_due(&mut self, is_alone: bool) -> bool {
         let left = if is_alone { &mut self.lone_passes_left } else { &mut self.passes_left };
-        std::mem::replace(left, left.saturating_sub(1)) == 0
+        if *left == 0 {
+            return true;
+        }
+        *left -= 1;
+        false
     }
 
     pub(super) fn selects_page(&self, page: &CodePage) -> bool {
@@ -185,7 +196,7 @@ impl Firing {
             return (file, offset - offset % PAGE) == (page.file.inode, page.offset);
         }
         // A small program must not be drowned out by its libraries, nor a large one by its many small libraries.
-        let among = page.mapping_pages.max(page.space_pages / 8);
+        let among = page.mapping_pages.max(page.space_pages / SMALLEST_FILE_SHARE);
         self.needs_sites() && xxh3_64_with_seed(&page.offset.to_le_bytes(), !self.key) % among < self.pages
     }
 
@@ -202,10 +213,18 @@ impl Firing {
     }
 }
 
+/// Draws one of the powers of two in `range`, whose ends must be such powers. All are equally likely.
+fn power_of_two(random: &mut Random, range: RangeInclusive<u64>) -> u64 {
+    let doublings_max = (range.end() / range.start()).ilog2();
+    range.start() << random.below(u64::from(doublings_max) + 1)
+}
+
 /// The length of a stall in nanoseconds. It is usually the one that its place specifies, if any, and otherwise `drawn`.
 fn length_of(seed: u64, place: Option<&CodePlace>, drawn: u64, timeout: u64) -> u64 {
-    let given = place.and_then(|place| place.microseconds);
-    let given = given.filter(|_| Random::new(seed, "lengths of stalls").below(DRAWN_LENGTH_ODDS) != 0);
-    let length = given.map_or(drawn, |given| given.saturating_mul(1_000).min(timeout / 2));
-    length.max(1).next_multiple_of(100_000)
+    let run_uses_given_lengths = || Random::new(seed, "lengths of stalls").below(DRAWN_LENGTH_ODDS) != 0;
+    let length = match place.and_then(|place| place.microseconds) {
+        Some(microseconds) if run_uses_given_lengths() => microseconds.saturating_mul(1_000).min(timeout / 2),
+        _ => drawn,
+    };
+    length.max(1).next_multiple_of(LENGTH_UNIT)
 }

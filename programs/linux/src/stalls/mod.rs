@@ -85,7 +85,7 @@ impl Stalls {
     pub(crate) fn new(start: &Start, allowed: &'static [&'static str]) -> Self {
         let points = if start.node < OPERATOR { allowed } else { &[] };
         let timeout = start.settings["election_timeout_max"].as_u64().map_or(2 * SECOND, |time| time * 1_000);
-        let asks_early = points.iter().any(|point| has(&start.fires, point));
+        let asks_early = points.iter().any(|point| names_point(&start.fires, point));
         let early_questions_left = if asks_early { EARLY_QUESTIONS } else { 0 };
         Self {
             seed: start.seed,
@@ -111,8 +111,8 @@ impl Stalls {
     /// Expires old firings and adds the ones in `input`. `previous` is the time of the previous step.
     pub(crate) fn begin_step(&mut self, previous: u64, input: &Input) {
         let now = input.now * 1_000;
-        // Threads that poll for a stalled one cause many steps. If those steps asked, each stall would cause further
-        // ones, and removing it would renumber all later questions.
+        // During a stall, only steps with events ask. Threads that poll for a stalled one cause many other steps. If
+        // those asked, each stall would cause further ones, and removing it would renumber all later questions.
         self.asks = !input.events.is_empty() || self.ends.iter().all(|end| *end <= previous);
         let mut ends = self.ends.iter().chain(&self.short_ends);
         self.pace.follows_stall = input.events.is_empty() && ends.any(|end| previous < *end && *end <= now);
@@ -122,7 +122,7 @@ impl Stalls {
         self.questions += u64::from(self.asks);
         self.early_questions_left = self.early_questions_left.saturating_sub(1);
         self.firings.retain(|firing| now <= firing.deadline);
-        for point in self.asked().iter().filter(|point| has(&input.fires, point)) {
+        for point in self.asked().iter().filter(|point| names_point(&input.fires, point)) {
             let firing = Firing::new(self.seed, self.questions, now, self.timeout, input.place.clone());
             match *point {
                 SHORT_STALL => {
@@ -133,10 +133,11 @@ impl Stalls {
         }
     }
 
-    fn add(&mut self, firing: Firing, most: usize) {
+    /// Adds a firing. If its fault point has `count_max` firings already, it replaces the oldest.
+    fn add(&mut self, firing: Firing, count_max: usize) {
         let mut same_point =
             (0..self.firings.len()).filter(|other| self.firings[*other].is_short == firing.is_short);
-        if let Some(oldest) = same_point.nth_back(most - 1) {
+        if let Some(oldest) = same_point.nth_back(count_max - 1) {
             self.firings.remove(oldest);
         }
         self.firings.push_back(firing);
@@ -144,7 +145,7 @@ impl Stalls {
     }
 }
 
-fn has(fires: &[String], point: &str) -> bool {
+fn names_point(fires: &[String], point: &str) -> bool {
     fires.iter().any(|name| name == point)
 }
 
@@ -153,13 +154,15 @@ impl Kernel {
     pub(crate) fn prepare_breakpoints(&mut self) {
         let Some(newest) = self.stalls.firings.back().map(|firing| firing.number) else { return };
         let known = self.memory.last_firing();
-        if newest <= known && !self.memory.has_new_code() || !self.can_stall() {
+        let is_up_to_date = newest <= known && !self.memory.has_new_code();
+        if is_up_to_date || !self.can_stall() {
             return;
         }
         self.memory.guard_code();
         self.find_places();
         let new = Vec::from_iter(self.stalls.firings.iter().filter(|firing| known < firing.number));
-        let selected = self.memory.open_pages().filter(|page| new.iter().any(|one| one.selects_page(page)));
+        let selected =
+            self.memory.open_pages().filter(|page| new.iter().any(|firing| firing.selects_page(page)));
         for page in Vec::from_iter(selected) {
             self.memory.close_page(page.address);
         }
@@ -180,8 +183,11 @@ impl Kernel {
         if fault.is_breakpoint() {
             let address = self.thread().context.registers.rip - 1;
             let Some(page) = self.memory.code_page(address) else { return false };
-            if !self.memory.breakpoints_in(page.address).is_some_and(|mut all| all.any(|one| one == address))
-            {
+            let is_stall_breakpoint = self
+                .memory
+                .breakpoints_in(page.address)
+                .is_some_and(|mut breakpoints| breakpoints.any(|breakpoint| breakpoint == address));
+            if !is_stall_breakpoint {
                 return false;
             }
             self.thread_mut().context.registers.rip = address;
@@ -201,7 +207,10 @@ impl Kernel {
 
     /// The guarded page that caused a fault, by being closed or execute-only.
     fn page_in_the_way(&self, fault: &Fault) -> Option<CodePage> {
-        let page = self.memory.code_page(fault.address).filter(|_| fault.is_of_page())?;
+        if !fault.is_of_page() {
+            return None;
+        }
+        let page = self.memory.code_page(fault.address)?;
         let breakpoints = self.memory.breakpoints_in(page.address);
         let is_in_the_way = match breakpoints {
             Some(mut addresses) => addresses.next().is_some(),
@@ -214,7 +223,7 @@ impl Kernel {
         let is_table = self.stalls.reads.get(&page.address).is_some_and(|reads| READS_MAX <= *reads);
         let mut addresses = Vec::new();
         if !self.can_stall() {
-            // If it starts a thread later, the page must be closed again.
+            // Treat all firings as new again, so that the page is closed if the process starts a thread later.
             self.memory.set_last_firing(0);
         } else if !is_table && self.stalls.firings.iter().any(|firing| firing.selects_page(page)) {
             let Stalls { sites, firings, visits, .. } = &mut self.stalls;
@@ -231,28 +240,31 @@ impl Kernel {
     fn at_site(&mut self, page: &CodePage, distance: u64) {
         self.memory.close_page(page.address);
         let sites = self.stalls.sites.in_page(page, &self.memory);
-        let site = sites.into_iter().find(|(other, _)| *other == distance).filter(|_| self.can_stall());
-        let is_waiting =
-            |firing: &Firing| site.is_some_and(|site| firing.selects(page, site, &self.stalls.visits));
+        let Some(site) = sites.into_iter().find(|(other, _)| *other == distance) else { return };
+        if !self.can_stall() {
+            return;
+        }
+        let selects_site = |firing: &Firing| firing.selects(page, site, &self.stalls.visits);
         let is_alone = !self.stalls.is_networked
             && self.scheduler.is_alone_until(self.clock.now() + self.stalls.timeout / 2);
         let firings = &mut self.stalls.firings;
-        let due = firings.iter_mut().position(|firing| is_waiting(firing) && firing.is_due(is_alone));
+        let due = firings.iter_mut().position(|firing| selects_site(firing) && firing.is_due(is_alone));
         if let Some(firing) = due.and_then(|position| firings.remove(position)) {
             self.stall_unless_crowded(&firing, Spot::of_site(page, distance));
-        } else if firings.iter().any(is_waiting) {
+        } else if firings.iter().any(selects_site) {
             self.step_without_breakpoints(page.address);
         }
     }
 
     /// Runs one instruction with the breakpoints removed from the pages that it needs. No other thread runs meanwhile.
     fn step_without_breakpoints(&mut self, page: Address) {
+        const NO_BREAKPOINTS: &[Address] = &[];
         let mut pages = vec![page];
-        self.memory.open_page(page, &[]);
+        self.memory.open_page(page, NO_BREAKPOINTS);
         let trap = loop {
             match self.take_steps(1) {
                 Err(Trap::Fault(fault)) if let Some(further) = self.page_in_the_way(&fault) => {
-                    self.memory.open_page(further.address, &[]);
+                    self.memory.open_page(further.address, NO_BREAKPOINTS);
                     pages.push(further.address);
                 }
                 result => break result.err(),
@@ -269,7 +281,9 @@ impl Kernel {
     /// Stalls the current thread, unless too many others are stalled already. The firing is used up either way.
     fn stall_unless_crowded(&mut self, firing: &Firing, spot: Spot) {
         let now = self.clock.now();
-        if let Some(place) = firing.place.clone().filter(|_| firing.is_aimed()) {
+        if firing.is_aimed()
+            && let Some(place) = firing.place.clone()
+        {
             self.output.push_uncounted("stalls", &StallReport::Used(place, PlaceUse::Reached));
         }
         self.stalls.ends.retain(|end| now < *end);
@@ -279,7 +293,8 @@ impl Kernel {
             SHORT_STALLS_MAX <= short_ends.len()
         } else {
             // Server runtimes have one worker per processor. If all of them stalled, nothing could overtake them.
-            *is_networked && self.machine.processors.max(2) as usize - 1 <= ends.len()
+            let stalls_max = self.machine.processors.max(2) as usize - 1;
+            *is_networked && stalls_max <= ends.len()
         };
         if !is_crowded {
             self.stall(firing, spot);

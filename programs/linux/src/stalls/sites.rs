@@ -18,9 +18,9 @@ use xxhash_rust::xxh3::xxh3_64;
 /// An imported function counts as a lock if its name contains one of these, ignoring case.
 const LOCK_NAMES: [&str; 8] = ["mutex", "rwlock", "_lock", "unlock", "cond", "sem_", "mtx_", "cnd_"];
 /// A function in the same file counts as a lock if an atomic instruction is among this many of its first ones.
-const FIRST_INSTRUCTIONS: usize = 40;
+const LOCK_INSTRUCTIONS_MAX: usize = 40;
 /// It also counts if it wraps a lock, by calling one within this many instructions.
-const FIRST_OF_WRAPPER: usize = 16;
+const WRAPPER_INSTRUCTIONS_MAX: usize = 16;
 /// The most wrappers that may lead to a lock.
 const WRAPPERS_MAX: u8 = 4;
 
@@ -79,7 +79,9 @@ impl Sites {
             file.pages.insert(page.offset, found);
         }
         let Some((start, hash)) = file.pages[&page.offset] else { return Vec::new() };
-        if !memory.peek(page.address).is_ok_and(|bytes: [u8; PAGE as usize]| xxh3_64(&bytes) == hash) {
+        let is_unmodified =
+            memory.peek(page.address).is_ok_and(|bytes: [u8; PAGE as usize]| xxh3_64(&bytes) == hash);
+        if !is_unmodified {
             return Vec::new();
         }
         file.sites.range(start..start + PAGE).map(|(address, kind)| (address - start, *kind)).collect()
@@ -152,11 +154,12 @@ impl FileSites {
             }
             Vec::from_iter(self.sites.range(range.clone()).map(|(site, _)| *site))
         };
-        let change = |range: &Range<Address>| (range.end - range.start).abs_diff(place.size.unwrap_or(0));
+        let size_change =
+            |range: &Range<Address>| (range.end - range.start).abs_diff(place.size.unwrap_or(0));
         let mut found = Function::default();
-        if let Some(range) = code.functions_named(&place.function).into_iter().min_by_key(change) {
+        if let Some(range) = code.functions_named(&place.function).into_iter().min_by_key(size_change) {
             found.start = code.offset_of(range.start)?;
-            found.is_unchanged = change(&range) == 0;
+            found.is_unchanged = size_change(&range) == 0;
             found.sites.extend(sites_in(&range).iter().map(|site| site - range.start));
         }
         let source = place.line.as_ref().and_then(|line| line.split(':').next());
@@ -170,16 +173,17 @@ impl FileSites {
     }
 
     fn add_function(&mut self, code: &Code<'_>, function: &Range<Address>) {
+        let is_new = self.decoded.insert(function.start);
         // Skip Go's runtime, where a stall stops all goroutines, and its library, which would take most of a server's
         // stalls.
-        if !self.decoded.insert(function.start) || code.is_standard_go(function.start) {
+        if !is_new || code.is_standard_go(function.start) {
             return;
         }
         let instructions = Vec::from_iter(decode(code, function.clone()));
         if !is_all_code(&instructions, function) {
             return;
         }
-        let mut after_previous = None;
+        let mut kind_after_lock = None;
         for instruction in &instructions {
             let is_call = instruction.mnemonic() == Mnemonic::Call;
             let is_lock =
@@ -192,17 +196,19 @@ impl FileSites {
                 is_store(instruction).then_some(Kind::Store)
             };
             // The instruction after a lock is a site too. If both kinds apply, the rarer one wins.
-            let kind = kind.max(after_previous);
+            let kind = kind.max(kind_after_lock);
             let after = if instruction.mnemonic() == Mnemonic::Xchg { Kind::Publication } else { Kind::Lock };
-            after_previous = is_lock.then_some(after);
-            // The program's own breakpoint must reach its handler.
-            if let Some(kind) = kind.filter(|_| instruction.mnemonic() != Mnemonic::Int3) {
+            kind_after_lock = is_lock.then_some(after);
+            // The program's own breakpoint is no site, because it must reach the program's handler.
+            if let Some(kind) = kind
+                && instruction.mnemonic() != Mnemonic::Int3
+            {
                 self.sites.insert(instruction.ip(), kind);
             }
         }
     }
 
-    /// Whether a call or a jump goes to a lock.
+    /// Whether a call or a jump goes to a lock, through at most this many `wrappers`.
     fn enters_lock(&mut self, code: &Code<'_>, branch: &Instruction, wrappers: u8) -> bool {
         if branch.is_ip_rel_memory_operand() {
             return self.imported_locks.contains(&branch.ip_rel_memory_address());
@@ -214,11 +220,11 @@ impl FileSites {
             return *known;
         }
         let mut is_lock = false;
-        for (count, next) in decode(code, target..Address::MAX).take(FIRST_INSTRUCTIONS).enumerate() {
-            let is_wrapped =
-                count < FIRST_OF_WRAPPER && matches!(next.mnemonic(), Mnemonic::Call | Mnemonic::Jmp);
-            is_lock =
-                is_atomic(&next) || is_wrapped && 0 < wrappers && self.enters_lock(code, &next, wrappers - 1);
+        for (count, next) in decode(code, target..Address::MAX).take(LOCK_INSTRUCTIONS_MAX).enumerate() {
+            let may_be_wrapper =
+                count < WRAPPER_INSTRUCTIONS_MAX && matches!(next.mnemonic(), Mnemonic::Call | Mnemonic::Jmp);
+            is_lock = is_atomic(&next)
+                || (may_be_wrapper && 0 < wrappers && self.enters_lock(code, &next, wrappers - 1));
             if is_lock || matches!(next.mnemonic(), Mnemonic::Ret | Mnemonic::Jmp) {
                 break;
             }
