@@ -37,17 +37,20 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The virtual nanoseconds that a trap takes. Without this cost, a polling loop would never reach its deadline.
 pub(crate) const TRAP_TIME: u64 = 500;
 /// A busy host ends its step after this many nanoseconds, so that it receives new input from the simulator.
-const LONGEST_STEP: u64 = 2_000_000;
+const STEP_TIME_MAX: u64 = 2_000_000;
 /// It also ends its step once the output has this many bytes.
-const LARGEST_STEP: usize = 4 << 20;
+const STEP_OUTPUT_BYTES_MAX: usize = 4 << 20;
 /// An idle host wakes at a multiple of this, so that timers which are close share a step.
 const TIMER_SLACK: u64 = 1_000_000;
+
+/// Deadlines from this time on are too large for the protocol, and count as no deadline.
+const DEADLINE_LIMIT: u64 = 1 << 62;
 
 /// The name of the random stream from which programs get their random bytes.
 const PROGRAMS_STREAM: &str = "programs";
 
 /// The protocol's limit on the length of a mark, in bytes.
-const LONGEST_MARK: usize = 100;
+const MARK_BYTES_MAX: usize = 100;
 
 /// All state of a host. It lives in the shared heap, and belongs to the real process whose turn it is.
 pub(crate) struct Kernel {
@@ -207,10 +210,12 @@ impl Kernel {
                 {
                     return Some(handover);
                 }
-                match self.checkpoint.take().map(|checkpoint| self.continue_checkpoint(checkpoint)) {
-                    Some(Some(handover)) => return Some(handover),
-                    Some(None) => {}
-                    None => self.take_input(),
+                if let Some(checkpoint) = self.checkpoint.take() {
+                    if let Some(handover) = self.continue_checkpoint(checkpoint) {
+                        return Some(handover);
+                    }
+                } else {
+                    self.take_input();
                 }
                 continue;
             }
@@ -226,8 +231,8 @@ impl Kernel {
     }
 
     fn is_step_over(&self) -> bool {
-        self.step_began + LONGEST_STEP < self.clock.now()
-            || LARGEST_STEP < self.output.size()
+        self.step_began + STEP_TIME_MAX < self.clock.now()
+            || STEP_OUTPUT_BYTES_MAX < self.output.size()
             || self.output.has_ended()
             || self.stalls.asks_again()
             || self.has_made_awaited_call
@@ -250,8 +255,7 @@ impl Kernel {
                 let deadline = self.scheduler.next_alarm().into_iter().chain(driver_deadline).min();
                 let is_overdue = deadline.is_some_and(|time| time <= self.clock.now());
                 let slack = if is_overdue { 1 } else { TIMER_SLACK };
-                // A deadline that is too large for the protocol counts as no deadline.
-                let deadline = deadline.filter(|time| *time < 1 << 62);
+                let deadline = deadline.filter(|time| *time < DEADLINE_LIMIT);
                 return self.end_step(deadline.map(|time| time.next_multiple_of(slack)));
             }
         }
@@ -292,14 +296,13 @@ impl Kernel {
             return self.follow_thread(followed);
         }
         let began = self.clock.now();
+        // The thread runs on after a tick. `None` means that it is in a spin loop, and must be parked.
         let mut trap = if self.thread().spins == 0 { Some(Trap::Tick) } else { self.resume_spinning() };
         while let Some(Trap::Tick | Trap::Asked) = trap {
             trap = match self.execute(Pace::UntilTrap) {
                 Trap::Tick => self.on_tick(),
                 Trap::Asked => {
-                    let mut place = Vec::new();
-                    append_with_real_paths(&mut place, self.place().as_bytes(), &self.output.real_folder);
-                    eprintln!("seaworthy: at {}", String::from_utf8_lossy(&place));
+                    self.print_place();
                     Some(Trap::Asked)
                 }
                 other => Some(other),
@@ -311,6 +314,12 @@ impl Kernel {
             Some(trap) => self.on_trap(trap),
             None => self.park_spinning(),
         }
+    }
+
+    fn print_place(&self) {
+        let mut place = Vec::new();
+        append_with_real_paths(&mut place, self.place().as_bytes(), &self.output.real_folder);
+        eprintln!("seaworthy: at {}", String::from_utf8_lossy(&place));
     }
 
     pub(crate) fn on_trap(&mut self, trap: Trap) {
@@ -367,10 +376,16 @@ impl Kernel {
         }
         call.arguments().for_each(|(_, value)| self.memory.fingerprint.add(value));
         self.trace_call(tid, description, result);
+        self.return_from_call(call.number, result);
+    }
+
+    /// Gives the current thread the result of its call, or prepares it to repeat the call if there is none.
+    fn return_from_call(&mut self, number: u64, result: Option<u64>) {
         // The call may have ended its thread.
         let Some(thread) = self.threads.get_mut(&self.scheduler.current) else { return };
         thread.call = None;
-        if std::mem::take(&mut thread.spins) != 0 {
+        if thread.spins != 0 {
+            thread.spins = 0;
             // The call may have woken a thread that waits for a lock. Let it run before the spinning loop takes the
             // lock again.
             self.scheduler.release_current();
@@ -380,13 +395,14 @@ impl Kernel {
             None => thread.context.registers.rip -= calls::INSTRUCTION_LENGTH,
         }
         self.count_for_awaited_call();
-        self.check_linker_call(call.number);
-        if result.is_none_or(|value| value == calls::encode(Errno::INTR)) {
+        self.check_linker_call(number);
+        let was_interrupted = result.is_none_or(|value| value == calls::encode(Errno::INTR));
+        if was_interrupted {
             // Deliver at once, or another thread could take the signal that interrupted the call.
             self.deliver_signals();
         } else {
             self.restore_signal_mask();
-            self.offer_stall_at_call(Some(call.number));
+            self.offer_stall_at_call(Some(number));
             self.offer_preemption();
         }
     }
@@ -408,7 +424,7 @@ impl Kernel {
     pub(crate) fn does_without(&mut self, what: &str) {
         if self.lacked.insert(what.to_owned()) {
             let mark = format!("a program did without {}", what.escape_debug());
-            self.output.push("marks", &&mark[..mark.floor_char_boundary(LONGEST_MARK)]);
+            self.output.push("marks", &&mark[..mark.floor_char_boundary(MARK_BYTES_MAX)]);
         }
     }
 

@@ -80,15 +80,20 @@ impl Boot {
         let is_real = has(HostFault::RealMachine);
         let is_distinct = has(HostFault::DistinctHosts);
         let machine_seed = machine.map_or(start.seed, |machine| machine.seed);
-        let seed = machine.filter(|_| is_real).map_or(start.seed, |machine| machine.boot_seed);
+        let seed = match machine {
+            Some(machine) if is_real => machine.boot_seed,
+            _ => start.seed,
+        };
         let draw = |seed, stream, range: Range<u64>| {
             range.start + Random::new(seed, stream).below(range.end - range.start)
         };
         let reboot = machine.and_then(|machine| Some((machine.boot_seed, machine.rebooted_at?)));
-        let monotonic_base = match reboot.filter(|_| has(HostFault::UptimeReset)) {
-            Some((seed, microseconds)) => draw(seed, "uptime", BOOT_TIMES).wrapping_sub(microseconds * 1_000),
-            None if is_distinct => draw(machine_seed, "uptime", DISTINCT_UPTIMES),
-            None => UPTIME,
+        let monotonic_base = match reboot {
+            Some((seed, microseconds)) if has(HostFault::UptimeReset) => {
+                draw(seed, "uptime", BOOT_TIMES).wrapping_sub(microseconds * 1_000)
+            }
+            _ if is_distinct => draw(machine_seed, "uptime", DISTINCT_UPTIMES),
+            _ => UPTIME,
         };
         let first_pid = if is_real || is_distinct {
             draw(seed, "process ids", DISTINCT_FIRST_PIDS) as Pid

@@ -47,7 +47,7 @@ pub(crate) struct NamedHost {
     container_names: Vec<String>,
     /// The default name, such as `n1`, unless a role has taken it. Docker has no such name, so it resolves even while
     /// the node is absent.
-    usual_name: Option<String>,
+    default_name: Option<String>,
     /// The answer to a reverse lookup.
     pub(crate) name_of_address: String,
     /// Whether the host is a node that isn't running, in a run with [`HostFault::ContainerDns`].
@@ -57,7 +57,7 @@ pub(crate) struct NamedHost {
 impl NamedHost {
     /// Whether the name server currently has a record for `name`, which is one of this host's names.
     pub(crate) fn resolves_as(&self, name: &str) -> bool {
-        !self.is_absent || self.usual_name.as_deref() == Some(name)
+        !self.is_absent || self.default_name.as_deref() == Some(name)
     }
 }
 
@@ -68,33 +68,42 @@ impl HostNames {
         let has_container_dns = HostFault::ContainerDns.is_in(start);
         let chosen = |host: u64| chosen_names(commands, nodes, host);
         let taken = Vec::from_iter(nodes.iter().copied().flat_map(chosen));
+        let is_taken = |name: &str| taken.iter().any(|taken| taken.eq_ignore_ascii_case(name));
         let operator = HostId::OPERATOR.number();
         let chosen_addresses = Vec::from_iter(commands.roles.iter().filter_map(|role| role.service.address));
         let project = commands.is_application().then(|| commands.project.to_ascii_lowercase());
         let named = |host: u64| {
             let service = commands.role_of_host(host).map(|role| &role.service);
-            // A service may be named `n1` or `operator` even though it is a different host.
-            let usual =
-                Some(usual_name(host)).filter(|name| !taken.iter().any(|it| it.eq_ignore_ascii_case(name)));
+            // A host loses its default name, such as `n1` or `operator`, if a service has taken it.
+            let default = Some(default_name(host)).filter(|name| !is_taken(name));
             let mut names = Vec::new();
-            let hostname = service.and_then(|it| it.hostname.clone());
-            for name in hostname.into_iter().chain(usual.clone()).chain(chosen(host)) {
+            let hostname = service.and_then(|service| service.hostname.clone());
+            for name in hostname.into_iter().chain(default.clone()).chain(chosen(host)) {
                 if !names.contains(&name) && name != LOCALHOST {
                     names.push(name);
                 }
             }
-            let address =
-                service.and_then(|it| it.address).unwrap_or(free_address_of(host, &chosen_addresses));
-            let container_names = project.iter().flat_map(|it| container_names(commands, nodes, host, it));
-            let container_names = Vec::from_iter(container_names);
-            let in_network = container_names.first().zip(project.as_ref()).filter(|_| has_container_dns);
-            let name_of_address = in_network
-                .map(|(name, project)| format!("{name}.{project}{NETWORK_SUFFIX}"))
-                .filter(|name| name.split('.').all(|label| (1..=LABEL_MAX).contains(&label.len())))
-                .or_else(|| names.first().cloned())?;
+            let address = service
+                .and_then(|service| service.address)
+                .unwrap_or(free_address_of(host, &chosen_addresses));
+            let container_names = match &project {
+                Some(project) => container_names(commands, nodes, host, project),
+                None => Vec::new(),
+            };
+            let network_name = match (container_names.first(), &project) {
+                (Some(name), Some(project)) if has_container_dns => name_in_network(name, project),
+                _ => None,
+            };
+            let name_of_address = network_name.or_else(|| names.first().cloned())?;
             let is_absent = start.host.absent.contains(&host_with_number(host));
-            let named =
-                NamedHost { address, names, container_names, usual_name: usual, name_of_address, is_absent };
+            let named = NamedHost {
+                address,
+                names,
+                container_names,
+                default_name: default,
+                name_of_address,
+                is_absent,
+            };
             Some((host, named))
         };
         let hosts = nodes.iter().copied().chain(operator..=start.node.max(operator + NAMED_CLIENTS));
@@ -130,11 +139,13 @@ impl HostNames {
     }
 
     pub(crate) fn name_of(&self, host: u64) -> String {
-        self.hosts.get(&host).map_or_else(|| usual_name(host), |named| named.names[0].clone())
+        self.hosts.get(&host).map_or_else(|| default_name(host), |named| named.names[0].clone())
     }
 
     pub(crate) fn address_of(&self, host: u64) -> Ipv4Addr {
-        self.hosts.get(&host).map_or_else(|| free_address_of(host, &self.chosen_addresses), |it| it.address)
+        self.hosts
+            .get(&host)
+            .map_or_else(|| free_address_of(host, &self.chosen_addresses), |named| named.address)
     }
 
     /// The hosts that have this name, including absent ones.
@@ -145,7 +156,7 @@ impl HostNames {
             .as_ref()
             .and_then(|project| name.strip_suffix(&format!(".{project}{NETWORK_SUFFIX}")));
         let is_asked =
-            move |own: &String| [name].into_iter().chain(short).any(|it| own.eq_ignore_ascii_case(it));
+            move |own: &String| [name].into_iter().chain(short).any(|asked| own.eq_ignore_ascii_case(asked));
         self.hosts.values().filter(move |host| host.names.iter().chain(&host.container_names).any(is_asked))
     }
 
@@ -179,6 +190,13 @@ impl HostNames {
     }
 }
 
+/// A container's name in the domain of its project's network, or `None` if that isn't a valid DNS name.
+fn name_in_network(name: &str, project: &str) -> Option<String> {
+    let full_name = format!("{name}.{project}{NETWORK_SUFFIX}");
+    let is_valid = full_name.split('.').all(|label| (1..=LABEL_MAX).contains(&label.len()));
+    is_valid.then_some(full_name)
+}
+
 /// The names that a host gets from its role.
 fn chosen_names(commands: &Commands, nodes: &[u64], host: u64) -> Vec<String> {
     let Some(role) = commands.role_of_host(host) else { return Vec::new() };
@@ -196,7 +214,8 @@ fn chosen_names(commands: &Commands, nodes: &[u64], host: u64) -> Vec<String> {
 /// valid role name.
 fn container_names(commands: &Commands, nodes: &[u64], host: u64, project: &str) -> Vec<String> {
     let Some(role) = commands.role_of_host(host) else { return Vec::new() };
-    let number = place_in_role(commands, nodes, host, role).0 + 1;
+    let (position, _) = place_in_role(commands, nodes, host, role);
+    let number = position + 1;
     [&role.name]
         .into_iter()
         .chain(&role.service.aliases)
@@ -206,12 +225,14 @@ fn container_names(commands: &Commands, nodes: &[u64], host: u64, project: &str)
 
 /// A host's zero-based position among the nodes of its role, and the number of those nodes.
 fn place_in_role(commands: &Commands, nodes: &[u64], host: u64, role: &Role) -> (u64, u64) {
-    let peers =
-        nodes.iter().filter(|node| commands.role_of_host(**node).is_some_and(|it| it.name == role.name));
-    (peers.clone().filter(|node| **node < host).count() as u64, peers.count() as u64)
+    let peers = nodes
+        .iter()
+        .filter(|node| commands.role_of_host(**node).is_some_and(|other| other.name == role.name));
+    let position = peers.clone().filter(|node| **node < host).count() as u64;
+    (position, peers.count() as u64)
 }
 
-fn usual_name(host: u64) -> String {
+fn default_name(host: u64) -> String {
     match host_with_number(host) {
         HostId::OPERATOR => "operator".to_owned(),
         other => other.to_string(),

@@ -100,10 +100,11 @@ pub(crate) fn sysinfo(kernel: &mut Kernel, address: Address) -> Outcome {
 }
 
 pub(crate) fn getrandom(kernel: &mut Kernel, buffer: Address, count: usize, flags: u32) -> Outcome {
+    const BYTES_MAX: usize = (32 << 20) - 1;
     if flags & !(libc::GRND_NONBLOCK | libc::GRND_RANDOM | libc::GRND_INSECURE) != 0 {
         return Err(Errno::INVAL.into());
     }
-    let mut bytes = vec![0; count.min((32 << 20) - 1)];
+    let mut bytes = vec![0; count.min(BYTES_MAX)];
     kernel.random.fill(&mut bytes);
     kernel.memory.write_bytes(buffer, &bytes)?;
     Ok(bytes.len() as u64)
@@ -112,9 +113,11 @@ pub(crate) fn getrandom(kernel: &mut Kernel, buffer: Address, count: usize, flag
 /// Only one thread runs at a time, so every memory barrier already holds.
 pub(crate) fn membarrier(_: &mut Kernel, command: i32, flags: u32) -> Outcome {
     const COMMANDS: i32 = 0x7f;
+    const QUERY: i32 = 0;
+    let is_supported = command.count_ones() == 1 && command & COMMANDS != 0;
     match command {
-        0 if flags == 0 => Ok(COMMANDS as u64),
-        _ if flags == 0 && command.count_ones() == 1 && command & COMMANDS != 0 => Ok(0),
+        QUERY if flags == 0 => Ok(COMMANDS as u64),
+        _ if flags == 0 && is_supported => Ok(0),
         _ => Err(Errno::INVAL.into()),
     }
 }

@@ -24,12 +24,13 @@ pub(crate) struct PendingCheckpoint {
 impl Kernel {
     pub(crate) fn on_checkpoint(&mut self, request: CheckpointRequest) {
         // Refuse if calls are traced to a file, because both hosts would write to it.
-        match self.memory.spaces_to_checkpoint().filter(|_| !matches!(self.trace, Trace::File(_))) {
-            Some(spaces) => {
+        let traces_to_file = matches!(self.trace, Trace::File(_));
+        match self.memory.spaces_to_checkpoint() {
+            Some(spaces) if !traces_to_file => {
                 self.checkpoint =
                     Some(PendingCheckpoint { request, spaces_left: spaces.into(), images: BTreeMap::new() });
             }
-            None => answer(&mut self.connection, Err(Errno::NOTSUP)),
+            _ => answer(&mut self.connection, Err(Errno::NOTSUP)),
         }
     }
 
@@ -52,8 +53,13 @@ impl Kernel {
         let streams = imaged.and_then(|_| prepare(&checkpoint.request));
         let group = checkpoint.request.group;
         self.checkpoint = Some(checkpoint);
-        let streams = streams.map_err(|error| self.finish_checkpoint(Err(error))).ok()?;
-        Some(Handover::Checkpoint { streams, group })
+        match streams {
+            Ok(streams) => Some(Handover::Checkpoint { streams, group }),
+            Err(error) => {
+                self.finish_checkpoint(Err(error));
+                None
+            }
+        }
     }
 
     pub(crate) fn finish_checkpoint(&mut self, result: Result<Side, Errno>) {
@@ -99,5 +105,7 @@ fn private_bytes() -> u64 {
     let text = std::fs::read_to_string("/proc/self/statm").unwrap_or_default();
     let pages =
         |position| text.split(' ').nth(position).and_then(|word| word.parse::<u64>().ok()).unwrap_or(0);
-    pages(1).saturating_sub(pages(2)) * PAGE
+    let resident = pages(1);
+    let shared = pages(2);
+    resident.saturating_sub(shared) * PAGE
 }

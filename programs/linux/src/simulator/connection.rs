@@ -10,6 +10,8 @@ use seaworthy_wire::inspection::ACCEPTED;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
+const READ_SIZE_MIN: usize = 64 << 10;
+
 /// The pipes to the simulator. If one closes, the host ends.
 #[derive(Default)]
 pub(crate) struct Connection {
@@ -20,6 +22,7 @@ pub(crate) struct Connection {
 }
 
 impl Connection {
+    /// Drops the current line, and waits until the next one is complete.
     pub(crate) fn receive(&mut self) {
         let [input, _] = turns::standard_streams();
         self.received.drain(..self.line_length);
@@ -30,7 +33,7 @@ impl Connection {
                 return;
             }
             searched = self.received.len();
-            self.received.reserve(64 << 10);
+            self.received.reserve(READ_SIZE_MIN);
             match rustix::io::read(input, rustix::buffer::spare_capacity(&mut self.received)) {
                 Ok(1..) | Err(Errno::INTR) => {}
                 _ => turns::quit(),
@@ -81,8 +84,9 @@ impl Kernel {
         for point in self.stalls.asked() {
             self.output.push("asked", point);
         }
-        let deadline = deadline.map(|time| time.max(self.step_began + 1).div_ceil(1_000));
-        self.send_output(deadline.filter(|_| !self.output.has_ended()));
+        // The simulator counts microseconds, and the next step must be later than this one.
+        let microseconds = deadline.map(|time| time.max(self.step_began + 1).div_ceil(1_000));
+        self.send_output(if self.output.has_ended() { None } else { microseconds });
         self.scheduler.release_current();
         self.awaits_input = true;
     }

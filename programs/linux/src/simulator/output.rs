@@ -11,9 +11,9 @@ use std::path::PathBuf;
 /// How many of the last printed lines are reported to explain an exit.
 const LAST_LINES: usize = 30;
 /// A longer line is cut into several.
-const LONGEST_LINE: usize = 16 << 10;
+const LINE_BYTES_MAX: usize = 16 << 10;
 /// The minimum number of bytes that a line counts against the log limit.
-const LEAST_LINE_COST: usize = 100;
+const LINE_COST_MIN: usize = 100;
 /// The fields whose text only people read. It doesn't affect the fingerprint, so it can contain real paths.
 const FOR_PEOPLE: [&str; 8] =
     ["log", "notes", "unmet", "failures", "deadlock", "exit", "error", "unsupported"];
@@ -39,7 +39,8 @@ pub(crate) struct Output {
     ending: Option<Ending>,
     pub(crate) keeps_log: bool,
     max_log: u64,
-    printed: u64,
+    /// The bytes that count against `max_log`.
+    logged_bytes: u64,
     open_line: Vec<u8>,
     last_lines: VecDeque<String>,
     /// The end of what the programs have printed since the stop signal. `None` before that signal.
@@ -60,7 +61,7 @@ impl Output {
             ending: None,
             keeps_log: host.keeps_log,
             max_log: host.max_log,
-            printed: 0,
+            logged_bytes: 0,
             open_line: Vec::new(),
             last_lines: VecDeque::new(),
             since_stop: None,
@@ -71,13 +72,17 @@ impl Output {
     }
 
     pub(crate) fn call(&mut self, call: &Call) {
-        self.sends += u64::from(matches!(call, Call::Send { .. } | Call::Datagram { .. }));
-        let size = self.size;
+        if matches!(call, Call::Send { .. } | Call::Datagram { .. }) {
+            self.sends += 1;
+        }
+        let size_before = self.size;
         self.push("calls", call);
-        // These calls contain text for people too. `size` isn't updated, because it must not depend on the real path.
+        // These calls contain text for people, so rewrite their JSON with real paths. `size` isn't updated, because it
+        // must not depend on the real path.
         if let (Call::Assert { .. } | Call::Test { .. }, Some(list)) = (call, self.lists.get_mut("calls")) {
-            let assertion = list.split_off(list.len() - (self.size - size));
-            append_with_real_paths(list, &assertion, &self.real_folder);
+            let call_length = self.size - size_before;
+            let json = list.split_off(list.len() - call_length);
+            append_with_real_paths(list, &json, &self.real_folder);
         }
     }
 
@@ -131,12 +136,13 @@ impl Output {
     pub(crate) fn print(&mut self, bytes: &[u8]) {
         if let Some(since_stop) = &mut self.since_stop {
             since_stop.extend(bytes);
-            since_stop.drain(..since_stop.len().saturating_sub(LAST_LINES * LONGEST_LINE));
+            since_stop.drain(..since_stop.len().saturating_sub(LAST_LINES * LINE_BYTES_MAX));
         }
-        for piece in bytes.split_inclusive(|byte| *byte == b'\n').flat_map(|line| line.chunks(LONGEST_LINE)) {
+        for piece in bytes.split_inclusive(|byte| *byte == b'\n').flat_map(|line| line.chunks(LINE_BYTES_MAX))
+        {
             self.open_line.extend_from_slice(piece);
-            if self.open_line.pop_if(|byte| *byte == b'\n').is_some() || LONGEST_LINE <= self.open_line.len()
-            {
+            let had_newline = self.open_line.pop_if(|byte| *byte == b'\n').is_some();
+            if had_newline || LINE_BYTES_MAX <= self.open_line.len() {
                 self.close_line();
             }
         }
@@ -144,9 +150,9 @@ impl Output {
 
     fn close_line(&mut self) {
         let line = String::from_utf8_lossy(&self.open_line).into_owned();
-        self.printed += self.open_line.len().max(LEAST_LINE_COST) as u64;
+        self.logged_bytes += self.open_line.len().max(LINE_COST_MIN) as u64;
         self.open_line.clear();
-        if self.max_log < self.printed {
+        if self.max_log < self.logged_bytes {
             let limit = self.max_log >> 20;
             return self.end(Ending::Unsupported(format!(
                 "a log of more than {limit} MiB; SEAWORTHY_MAX_LOG_MIB raises the limit"
@@ -185,8 +191,11 @@ impl Output {
     /// The end of what the programs have printed.
     pub(crate) fn last_lines(&self) -> String {
         let open = String::from_utf8_lossy(&self.open_line);
-        let lines = self.last_lines.iter().map(String::as_str).chain((!open.is_empty()).then_some(&*open));
-        Vec::from_iter(lines).join("\n")
+        let mut lines = Vec::from_iter(self.last_lines.iter().map(String::as_str));
+        if !open.is_empty() {
+            lines.push(&open);
+        }
+        lines.join("\n")
     }
 
     /// Starts collecting what the programs print after the node's stop signal.
@@ -235,7 +244,7 @@ impl Output {
         line.extend_from_slice(b"\"deadline\":");
         append(line, &deadline);
         line.extend_from_slice(b",\"hash\":");
-        // The protocol's numbers are below 2^53.
+        // Keep 53 bits of the hash, because the protocol's numbers are below 2^53.
         append(line, &(hash >> 11));
         let append_value = |line: &mut Vec<u8>, field: &str, json: &[u8]| {
             if FOR_PEOPLE.contains(&field) {
@@ -248,7 +257,8 @@ impl Output {
             for part in [b",\"", field.as_bytes(), b"\":["] {
                 line.extend_from_slice(part);
             }
-            append_value(line, field, &list[1..]);
+            let without_first_comma = &list[1..];
+            append_value(line, field, without_first_comma);
             line.push(b']');
             list.clear();
         }
