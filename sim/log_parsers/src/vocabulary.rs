@@ -77,7 +77,7 @@ fn is_end_word(word: &str) -> bool {
 }
 
 /// Whether the text is about a transient error.
-pub fn is_passing(text: &str) -> bool {
+pub fn is_transient(text: &str) -> bool {
     words(text).any(|word| is_among(word, TRANSIENT))
 }
 

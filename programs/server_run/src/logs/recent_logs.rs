@@ -98,7 +98,7 @@ impl RecentLogs {
             let earlier = grouped(earlier).into_iter().rev().map(|lines| Entry::of(&lines, masks));
             let mut errors =
                 late.into_iter().rev().chain(earlier).filter(|entry| entry.weight == Weight::Error);
-            others.extend(errors.find(|entry| !entry.is_passing()).map(|entry| entry.template));
+            others.extend(errors.find(|entry| !entry.is_transient()).map(|entry| entry.template));
         }
         let mut templates = if alarms.is_empty() { others } else { alarms };
         templates.sort();

@@ -144,7 +144,7 @@ impl Entry {
     }
 
     pub fn is_of_network(&self) -> bool {
-        vocabulary::is_of_network(&self.template) || vocabulary::is_passing(&self.template)
+        vocabulary::is_of_network(&self.template) || vocabulary::is_transient(&self.template)
     }
 
     /// Whether the entry only says that the program is exiting.
@@ -159,7 +159,7 @@ impl Entry {
     }
 
     /// Whether the entry is about a transient error, such as one that the program will retry.
-    pub fn is_passing(&self) -> bool {
-        !self.has_stack && vocabulary::is_passing(&self.template)
+    pub fn is_transient(&self) -> bool {
+        !self.has_stack && vocabulary::is_transient(&self.template)
     }
 }

@@ -85,7 +85,7 @@ fn with_causes(last: &Entry, earlier: &[Entry], stack: Stack) -> Vec<String> {
         let has_detailed_cause = || chosen.iter().any(|other| other.has_details() && !other.is_noise());
         let counts = match entry.weight {
             Weight::Error if entry.is_noise() && has_detailed_cause() => false,
-            Weight::Error => lack_cause(&chosen) || !entry.is_passing(),
+            Weight::Error => lack_cause(&chosen) || !entry.is_transient(),
             Weight::Unknown => needs_words && lack_cause(&chosen) && !entry.is_vague(),
             Weight::Warning | Weight::Routine => false,
         };
