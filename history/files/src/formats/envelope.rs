@@ -89,7 +89,8 @@ fn shape_of_map(
         signs.has_content |= has_request;
     }
     let Signs { names_operation, has_start, has_client, has_content } = *signs;
-    let is_record = (names_operation && (has_start || has_client)) || (has_start && has_client && has_content);
+    let is_record =
+        (names_operation && (has_start || has_client)) || (has_start && has_client && has_content);
     Ok(if is_record { Shape::Record } else { Shape::Other })
 }
 

@@ -153,7 +153,9 @@ impl Reader {
             let mut event = Event::blank();
             let length = match self.read_usual(&text[at..], &mut event) {
                 Some(length) => conventions.pass(&mut event, visit).map(|()| length).map_err(Stop::from),
-                None => self.read_any(&text[at..], is_final_text, &mut |event| conventions.pass(event, visit)),
+                None => {
+                    self.read_any(&text[at..], is_final_text, &mut |event| conventions.pass(event, visit))
+                }
             };
             let length = match length {
                 Ok(length) => length,
@@ -188,7 +190,12 @@ impl Reader {
 
     /// Reads at most one record in any spelling, and returns the number of bytes consumed. Not every line
     /// holds a record.
-    pub(super) fn read_any(&mut self, text: &str, is_final_text: bool, visit: &mut Visit<'_>) -> Result<usize, Stop> {
+    pub(super) fn read_any(
+        &mut self,
+        text: &str,
+        is_final_text: bool,
+        visit: &mut Visit<'_>,
+    ) -> Result<usize, Stop> {
         match &mut self.syntax {
             Syntax::Document(reader) => reader.next(&mut self.records, text, is_final_text, visit),
             Syntax::Table(reader) => reader.next(&mut self.records, text, is_final_text, visit),

@@ -33,8 +33,9 @@ impl<'a> Comparison<'a> {
     /// Whether most requests of this kind do without this new file. A runtime that caches compiled code writes such files.
     pub(super) fn is_occasional_file(&self, write: &Write, kind: Kind<'a>) -> bool {
         let examples = self.examples_of(kind);
-        let makers =
-            examples.iter().filter(|it| self.done_writes_of(**it).any(|other| object_of(other) == object_of(write)));
+        let makers = examples
+            .iter()
+            .filter(|it| self.done_writes_of(**it).any(|other| object_of(other) == object_of(write)));
         write.change.nature == Nature::NewFile && 1 < examples.len() && 2 * makers.count() <= examples.len()
     }
 }
