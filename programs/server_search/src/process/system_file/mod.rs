@@ -136,8 +136,9 @@ impl SystemFile {
         files
     }
 
-    /// Loads the file and starts its host. A program other than `seaworthy`, such as a test that uses `Sweep` or an
-    /// SDK, finds the host through the `SEAWORTHY` variable.
+    /// Loads the file and starts its host.
+    ///
+    /// The variable `SEAWORTHY` names the `seaworthy` program, for a `Sweep` of a system file and for the SDKs' tests.
     pub fn start(&self) -> Result<ProcessSystem, FileError> {
         let content = Content::read(&self.path, self.packed.as_ref())?;
         let files = Arc::new(self.real_files(&content));

@@ -15,7 +15,7 @@ use std::time::Duration;
 /// design choice. See `docs/declarations.md` for a guide.
 ///
 /// ```
-/// # mod seaworthy_sim { pub use seaworthy_engine::base::{capabilities::Feature, design::Design}; }
+/// # mod seaworthy_sim { pub use seaworthy_engine::base::declarations::{capabilities::Feature, design::Design}; }
 /// use seaworthy_sim::{Design, Feature};
 ///
 /// let design = Design::new().quorums(4, 3, 2).always_on(Feature::PreVote).blocking_sync();
@@ -112,7 +112,7 @@ impl Design {
     /// it.
     ///
     /// ```
-    /// # use seaworthy_engine::base::{capabilities::Feature, design::Design};
+    /// # use seaworthy_engine::base::declarations::{capabilities::Feature, design::Design};
     /// let design = Design::new().always_on(Feature::PreVote).always_on(Feature::CheckQuorum);
     /// ```
     pub fn always_on(mut self, feature: Feature) -> Self {
@@ -326,7 +326,7 @@ impl Design {
     /// separate hosts. See the `host` module.
     ///
     /// ```
-    /// # use seaworthy_engine::base::{design::Design, server_design::ServerDesign};
+    /// # use seaworthy_engine::base::declarations::{design::Design, server_design::ServerDesign};
     /// let design = Design::new().server(ServerDesign::new().supervised().operator_command("compact"));
     /// ```
     pub fn server(mut self, server: ServerDesign) -> Self {

@@ -153,8 +153,8 @@ impl<'a> Group<'a> {
     /// Whether the group is a list, a set or a map, as opposed to a struct or a tuple.
     pub(super) fn is_collection(&self) -> bool {
         let name = self.before.trim_end().rsplit(|c: char| !c.is_alphanumeric() && c != '_').next();
-        let follows_type_name = name.is_some_and(|name| name.starts_with(char::is_uppercase));
-        self.open == '[' || (self.open == '{' && !follows_type_name)
+        let is_struct = name.is_some_and(|name| name.starts_with(char::is_uppercase));
+        self.open == '[' || (self.open == '{' && !is_struct)
     }
 
     /// If the group is a client's request, returns the text before it, its id, and its operation.
