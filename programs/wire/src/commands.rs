@@ -300,8 +300,8 @@ pub struct Commands {
     /// node's stdout, stderr or `log_files` contains the pattern. In a pattern, `*` matches any text, and every other character
     /// matches itself.
     ///
-    /// Seaworthy cannot see logs that are written through `mmap`. If a pattern looks like a regular expression, or no node logs
-    /// any text in a run or a whole sweep, the verdict is `UNCHECKED`.
+    /// Seaworthy cannot see logs that are written through `mmap`. The verdict is `UNCHECKED` if a pattern looks like a regular
+    /// expression, if the nodes write text only to other files, or if no node logs anything in a sweep of random scenarios.
     #[schemars(extend("additionalProperties" = {"type": "string", "minLength": 1}))]
     #[schemars(extend("examples" = [{"no_damage": "checksum of * is wrong"}]))]
     pub forbidden_lines: BTreeMap<String, String>,

@@ -3,6 +3,7 @@
 use super::assertions::Assertion;
 use crate::kernel::Kernel;
 use seaworthy_wire::commands::Commands;
+use seaworthy_wire::log_text::is_text;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// At least this many bytes of an unfinished line are kept.
@@ -104,10 +105,6 @@ impl OpenLine {
         let found = patterns.iter().filter(|(_, pattern)| matches(pattern, &self.bytes));
         found.map(|(name, _)| Assertion { name: name.clone(), holds: false, text: text() }).collect()
     }
-}
-
-fn is_text(bytes: &[u8]) -> bool {
-    !bytes.trim_ascii().is_empty() && bytes.iter().all(|byte| b' ' <= *byte || b"\t\n\r\x1b".contains(byte))
 }
 
 /// Whether the whole text fits the pattern, in which `*` stands for any bytes.

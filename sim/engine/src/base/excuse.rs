@@ -137,6 +137,9 @@ excuses! {
     NothingLogged = "no node printed or logged anything",
         "There was no line to search for one of the `forbidden_lines`.",
         "If your program logs to a file, list that file in `log_files`. If it logs only errors, let it print a line when it starts.";
+    TextInOtherFile = "a node wrote text only to files that `log_files` doesn't match",
+        "There was no line to search for one of the `forbidden_lines`, but one of those files may be a log.",
+        "If your program logs to a file, list that file in `log_files`. If it logs only errors, let it print a line when it starts.";
     RegularExpression = "its pattern is written as a regular expression",
         "One of the `forbidden_lines` looks like a regular expression, but is matched literally, so it would miss the lines that it is meant for.",
         "Use only `*`, which matches any text, and give each alternative its own name.";

@@ -111,9 +111,8 @@ impl Run<'_> {
             ShortRun | NoOccasion | Settings | NotApplicable => true,
             DiskFault | NotShown | NoFollowers | Undecided | NeedsLiveness | BrokenRule | SwitchedOff
             | Supervised | NoReadBack | UnknownTake | Standby | AwaitsOperator | Damage | WrongClock
-            | LastUpdatesLost | NothingLogged | RegularExpression | NoDeclaredWorkload | NotForServers => {
-                false
-            }
+            | LastUpdatesLost | NothingLogged | TextInOtherFile | RegularExpression | NoDeclaredWorkload
+            | NotForServers => false,
         }
     }
 }

@@ -32,8 +32,6 @@ const OUTDATED: &str = "scenarios/planted/snapshots-mixed.json";
 /// The stored commands that have another result, each after its release and archive. Each needs a line in the changelog.
 const CORRECTED: &[(&str, &str, &str)] = &[
     (FIRST, "scenarios", "run scenarios/planted/snapshots-mixed.json exits with 1"),
-    // Its forbidden line had only the bytes of a journal to search.
-    (SIXTH, "program", "run --seed 0 settings.json exits with 4"),
     // Its known id was made from an exit code alone.
     (
         SEVENTH,

@@ -90,8 +90,8 @@ impl NotJudged {
         let is_search = extent != Extent::Selection;
         let mut groups = self.never_judged_by_reason();
         groups.retain(|(missing, excuse), _| match missing {
-            // A chosen scenario need not reach every assertion.
-            Missing::OwnCheck => is_search || *excuse != Excuse::NoOccasion,
+            // A chosen scenario need not reach every assertion, and a program that logs only errors may stay silent in it.
+            Missing::OwnCheck => is_search || !matches!(excuse, Excuse::NoOccasion | Excuse::NothingLogged),
             Missing::AllAnswers => is_search && is_about_clients(*excuse),
             _ => false,
         });
