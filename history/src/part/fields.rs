@@ -103,7 +103,7 @@ impl Fields {
     /// [`Part::start_at`](crate::part::Part::start_at). Returns `None` unless the checkpoint has a value for
     /// every field.
     pub(crate) fn starting_at_checkpoint(mut self) -> Option<Self> {
-        // This takes the checkpoint's list from `first`, and those of all other items from `rest`.
+        // This takes the checkpoint's list from `first`, and every other item's list from `rest`.
         let spliced = |first: &NumberLists, rest: &NumberLists| {
             first.iter().take(1).chain(rest.iter().skip(1)).collect()
         };

@@ -15,7 +15,7 @@ pub enum Message {
         id: CallId,
         call: Call,
     },
-    /// `term` is that of the call.
+    /// `term` is the term in which the request was sent.
     Response {
         call: CallId,
         term: Term,
@@ -132,7 +132,7 @@ impl Call {
 }
 
 impl Response {
-    /// `term` is that of the call.
+    /// `term` is the term in which the request was sent.
     fn describe(&self, term: Term) -> ResponseFacts {
         let without_entry = |kind, granted| ResponseFacts { kind, granted, about: EntryId::ZERO };
         match self {

@@ -105,7 +105,7 @@ pub(super) fn among_few_reads(
     reads_by_register.sort_by_key(|read| read.register);
     for size in WINDOWS {
         checker.steps_per_search = steps_end.min(READ_STEPS * size as u64);
-        // Slide half-overlapping windows over all reads, and then over those of each register.
+        // Slide half-overlapping windows over all reads, and then over each register's reads.
         let per_register = reads_by_register.chunk_by(|one, next| one.register == next.register);
         for reads in [&reads_by_end[..]].into_iter().chain(per_register) {
             let mut windows =

@@ -60,7 +60,7 @@ pub(super) fn check_with_unknown_initial(
         }
         let mut found =
             violations.into_iter().rev().max_by_key(|found| found.started).expect("there is a candidate");
-        // `started` counts the operations of this key. Convert it to a count among those of all keys.
+        // `started` counts only this key's operations. Convert it to a count of all operations.
         let mut own_calls: Vec<u64> = history.operations.iter().map(|operation| operation.call).collect();
         own_calls.sort_unstable();
         let last_call = own_calls[found.started.saturating_sub(1)];

@@ -128,7 +128,7 @@ fn dead_end(schedule: &Schedule, optional: &Totals, first: usize, goal: usize) -
             stack.push((Point { next: point.next + 1, done: point.done & !next.bit, ..point }, is_sum_known));
             continue;
         }
-        // Either the optional additions move the sum to that of a waiting read, or a required addition comes next.
+        // Either the optional additions bring the sum to a waiting read's value, or a required addition comes next.
         let total = optional.total_while(|call| call <= next.end);
         let is_in_reach = |sum: &i64| {
             !is_sum_known || (total.negative..=total.positive).contains(&(sum - point.sum).into())
