@@ -353,6 +353,10 @@ pub enum Call {
     /// Only from the host of a system file.
     #[doc(hidden)]
     Test { report: TestReport },
+    /// Only from the host of a system file with `forbidden_lines`: a node that has logged nothing has written words to a
+    /// file that `log_files` doesn't match.
+    #[doc(hidden)]
+    TextInOtherFile,
 }
 
 /// An event that a program receives from its host.

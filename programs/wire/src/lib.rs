@@ -18,7 +18,6 @@ pub mod requests;
 pub mod commands;
 pub mod images;
 pub mod inputs;
-pub mod log_text;
 pub mod inspection;
 pub mod blocks;
 pub mod stalls;

@@ -3,7 +3,7 @@
 use super::assertions::Assertion;
 use crate::kernel::Kernel;
 use seaworthy_wire::commands::Commands;
-use seaworthy_wire::log_text::is_text;
+use seaworthy_wire::host::Call;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// At least this many bytes of an unfinished line are kept.
@@ -22,6 +22,7 @@ pub(super) struct ForbiddenLines {
     /// The unfinished line of each file or output stream, by id.
     open_lines: BTreeMap<u64, OpenLine>,
     has_seen_line: bool,
+    has_reported_other_file: bool,
 }
 
 #[derive(Default)]
@@ -66,6 +67,18 @@ impl ForbiddenLines {
         }
     }
 
+    /// Tells the simulator about words in a file that isn't searched, because that file may be the program's only log.
+    /// A bare number, such as a process id, is no log.
+    pub(super) fn on_other_write(&mut self, kernel: &mut Kernel, bytes: &[u8]) {
+        if self.patterns.is_empty() || self.has_seen_line || self.has_reported_other_file {
+            return;
+        }
+        if is_text(bytes) && bytes.iter().any(u8::is_ascii_alphabetic) {
+            self.has_reported_other_file = true;
+            kernel.output.call(&Call::TextInOtherFile);
+        }
+    }
+
     /// Checks the unfinished lines at the end of a step, because the node may crash before it finishes them.
     pub(super) fn check_open_lines(&mut self, kernel: &mut Kernel) {
         for line in self.open_lines.values_mut().filter(|line| !line.is_checked) {
@@ -105,6 +118,11 @@ impl OpenLine {
         let found = patterns.iter().filter(|(_, pattern)| matches(pattern, &self.bytes));
         found.map(|(name, _)| Assertion { name: name.clone(), holds: false, text: text() }).collect()
     }
+}
+
+/// Whether the bytes are more than white space, and contain no control characters besides those of a terminal's output.
+fn is_text(bytes: &[u8]) -> bool {
+    !bytes.trim_ascii().is_empty() && bytes.iter().all(|byte| b' ' <= *byte || b"\t\n\r\x1b".contains(byte))
 }
 
 /// Whether the whole text fits the pattern, in which `*` stands for any bytes.

@@ -236,6 +236,7 @@ impl Hooks for Driver {
             }
             certificates::on_logged(kernel, bytes);
         } else if self.is_node() {
+            forbidden_lines.on_other_write(kernel, bytes);
             // With the option `log_path`, a sanitizer writes to a file whose name ends with the id of the process.
             let pid = kernel.pid();
             let is_sanitizer_log = || path().ends_with(format!(".{pid}").as_bytes());

@@ -1,7 +1,7 @@
 //! Checks the assertions that a server's programs report. Each assertion is a separate property, which can be switched
 //! off on its own.
 
-use super::{Checks, ServerJudge, ServerWorldView};
+use super::{ServerJudge, ServerWorldView};
 use seaworthy_engine::base::excuse::Excuse;
 use seaworthy_engine::base::property::{About, Property, Quoted, Violation};
 use seaworthy_engine::engine::world::Stop;
@@ -9,19 +9,9 @@ use seaworthy_engine::interface::replica::Replica;
 use seaworthy_log_parsers::log_template::template;
 use seaworthy_log_parsers::printable;
 use seaworthy_shared_types::HostId;
-use seaworthy_wire::log_text::is_text;
 
 /// The most characters of an assertion's text in a report.
 const TEXT_MAX: usize = 500;
-
-impl Checks {
-    /// Notes whether data that a node writes to a file could be part of a log. A bare number, such as a process id, could not.
-    pub(crate) fn look_for_words(&mut self, data: &[u8]) {
-        if !self.has_written_words {
-            self.has_written_words = is_text(data) && data.iter().any(u8::is_ascii_alphabetic);
-        }
-    }
-}
 
 impl<R: Replica> ServerJudge<'_, R> {
     /// Handles an assertion that a host has reached. `failure` is its message, if it does not hold.
@@ -65,8 +55,8 @@ impl<R: Replica> ServerJudge<'_, R> {
             } else if self.checks.assertions.contains(name) {
                 Ok(())
             } else if *stop == Stop::Ended && server.forbidden_lines.contains(name) {
-                // Text in one of the `log_files` would have reached the assertion, so any words have gone to another file.
-                Err(if self.checks.has_written_words {
+                // Any line in the output or in one of the `log_files` would have reached the assertion.
+                Err(if self.checks.has_text_in_other_file {
                     Excuse::TextInOtherFile
                 } else {
                     Excuse::NothingLogged

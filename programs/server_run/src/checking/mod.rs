@@ -47,8 +47,8 @@ use std::ops::Deref;
 pub(crate) struct Checks {
     /// The names of the assertions that were reached.
     pub(crate) assertions: BTreeSet<String>,
-    /// Whether a node has written words to a file. It is only noted for a system with `forbidden_lines`.
-    has_written_words: bool,
+    /// Whether a node has written words to a file that isn't searched for `forbidden_lines`.
+    pub(crate) has_text_in_other_file: bool,
     exits: Exits,
     logged_mistakes: LoggedMistakes,
     failures: SortedMap<NodeId, Failures>,

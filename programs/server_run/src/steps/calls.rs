@@ -227,11 +227,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         let mut position_in_stores = Stores::Outside;
         while let Some(call) = calls.next() {
             let stores = position_in_stores.pass(&call);
-            // Don't count these calls, because only a recorded run has all lines of the log.
-            if !matches!(call, Call::Print { .. } | Call::Fingerprint { .. } | Call::PartOfWrite { .. }) {
-                self.show_work(host, &call);
-                self.count_data(host, &call)?;
-            }
+            self.count_work(host, &call)?;
             #[deny(clippy::wildcard_enum_match_arm)]
             let flow = match call {
                 Call::Print { line } => {
@@ -244,6 +240,10 @@ impl<R: Replica> ServerRun<'_, '_, R> {
                 }
                 Call::PartOfWrite { length } => {
                     whole_length = Some(length);
+                    Flow::GoesOn
+                }
+                Call::TextInOtherFile => {
+                    self.world.nodes.checks.has_text_in_other_file = true;
                     Flow::GoesOn
                 }
                 Call::Exit { text } => self.on_report(host, ProcessReport::End(ProcessEnd::of_exit(text)))?,
@@ -298,6 +298,15 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             }
         }
         Ok(Flow::GoesOn)
+    }
+
+    fn count_work(&mut self, host: HostId, call: &Call) -> Result<(), Stop> {
+        // Only a recorded run has all lines of the log, so counting them would make it differ from one that isn't recorded.
+        if is_note(call) {
+            return Ok(());
+        }
+        self.show_work(host, call);
+        self.count_data(host, call)
     }
 
     /// A server acts only through calls. Writes and messages are the effects of other kinds of systems.
@@ -376,19 +385,25 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     }
 }
 
+/// Whether a call only adds to the record of the run, and is no work of the program.
+fn is_note(call: &Call) -> bool {
+    matches!(
+        call,
+        Call::Print { .. } | Call::Fingerprint { .. } | Call::PartOfWrite { .. } | Call::TextInOtherFile
+    )
+}
+
 /// Whether a call changes anything outside its program, rather than only informing the simulator.
 fn has_effect(call: &Call) -> bool {
-    !matches!(
+    let only_informs = matches!(
         call,
-        Call::Print { .. }
-            | Call::Fingerprint { .. }
-            | Call::PartOfWrite { .. }
-            | Call::Machine { .. }
+        Call::Machine { .. }
             | Call::Assert { .. }
             | Call::Test { .. }
             | Call::Sdk { .. }
             | Call::Report(ProcessReport::ChildEnd(_) | ProcessReport::Deadlock { .. })
-    )
+    );
+    !only_informs && !is_note(call)
 }
 
 /// The violation for a call that breaks the protocol between a program and the simulator.

@@ -71,7 +71,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             return Ok(Flow::ProcessEnded);
         }
         if let Call::Write { data, offset, .. } = &mut call {
-            self.observe_written(data);
+            self.world.observers.trace.note_bytes(data);
             let faults = self.world.hosts[node].disk.faults;
             let is_interrupted =
                 faults.waits_for(CrashPoint::MidAppend) || faults.waits_for(CrashPoint::MidSegment);
@@ -111,13 +111,6 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             return self.tear_write(node, tear).map(|()| Flow::ProcessEnded);
         }
         if stores == Stores::Outside { self.stop_at(node, points_after_start) } else { Ok(Flow::GoesOn) }
-    }
-
-    fn observe_written(&mut self, data: &[u8]) {
-        self.world.observers.trace.note_bytes(data);
-        if self.world.declaration.server.as_ref().is_some_and(|server| !server.forbidden_lines.is_empty()) {
-            self.world.nodes.checks.look_for_words(data);
-        }
     }
 
     /// Returns when a new sync of `file` ends. It hangs if a fault says so, or if it has to wait for a sync that hangs.

@@ -92,6 +92,8 @@ fn a_forbidden_line_needs_output_to_search_and_a_pattern_that_can_match() {
     let silent = server(forbidden, &format!("{RUNS}; echo $$ >/data/pid"));
     run(&silent, "", "").expect(0, "no node printed or logged anything");
     silent.run("sweep --runs 2").expect(4, "no node printed or logged anything");
+    let logs_in_memory = server(forbidden, &format!("{RUNS}; echo page 7 is corrupt >/tmp/server.txt"));
+    run(&logs_in_memory, "", "").expect(4, "list that file in `log_files`");
     let writes_data = format!(r"{logs_elsewhere}; printf '\0\1' >/data/000001.log");
     run(&server(forbidden, &writes_data), "", "").expect(4, "list that file in `log_files`");
     server(&format!("{forbidden}\nlog_files = ['*.txt']"), &logs_elsewhere)
