@@ -2,9 +2,9 @@
 
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::collections::sorted_map::SortedMap;
-use seaworthy_engine::base::control_runs::served_requests::Tries;
 use seaworthy_engine::base::time::Span;
-use seaworthy_engine::engine::report::SdkUse;
+use seaworthy_shared_types::Tries;
+use seaworthy_shared_types::server_counts::SdkUse;
 
 #[derive(Debug, Default)]
 pub(crate) struct ServerCounts {

@@ -25,7 +25,7 @@ use seaworthy_engine::base::fault::FaultKind;
 use seaworthy_engine::base::randomness::Randomness;
 use seaworthy_engine::engine::erased::Erased;
 use seaworthy_engine::engine::host::Standing;
-use seaworthy_engine::engine::report::{DroppedLines, RunReport};
+use seaworthy_engine::engine::report::RunReport;
 use seaworthy_engine::engine::run::{RunScenario, run_to_verdict};
 use seaworthy_engine::engine::specification::Specification;
 use seaworthy_engine::engine::trace::Recording;
@@ -33,6 +33,7 @@ use seaworthy_engine::engine::workload::CommandSource;
 use seaworthy_engine::engine::world::{Settings, World};
 use seaworthy_engine::interface::replica::{Replica, ReplicaType, Runtime};
 use seaworthy_engine::scenarios::Scenario;
+use seaworthy_shared_types::server_counts::DroppedLines;
 use std::any::Any;
 
 /// The value of [`Replica::RUNTIME`] for the server `S`.

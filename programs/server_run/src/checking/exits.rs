@@ -15,11 +15,11 @@ use seaworthy_engine::base::property::{About, Property, PropertyRule, Quoted, Vi
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::engine::host::storage::DiskFailure;
 use seaworthy_engine::engine::host::{Host, Standing, position};
-use seaworthy_engine::engine::report::excused_ends::{EndExcuse, ExcusedEnds};
 use seaworthy_engine::interface::replica::Replica;
 use seaworthy_log_parsers::Reason;
 use seaworthy_log_parsers::panic_signature::signature_of_threads;
 use seaworthy_log_parsers::stack::place_of_panic;
+use seaworthy_shared_types::server_counts::{EndExcuse, ExcusedEnds};
 use seaworthy_shared_types::{HostId, RestartPolicy};
 use seaworthy_wire::process_end::{EndKind, ProcessEnd};
 

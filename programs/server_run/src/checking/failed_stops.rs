@@ -6,9 +6,9 @@ use super::{ServerJudge, ServerWorldView};
 use seaworthy_engine::base::property::{About, Quoted, Sentence, Violation, rule};
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::engine::host::Host;
-use seaworthy_engine::engine::report::excused_ends::EndExcuse;
 use seaworthy_engine::interface::custom_property::ActiveFault;
 use seaworthy_engine::interface::replica::Replica;
+use seaworthy_shared_types::server_counts::EndExcuse;
 use seaworthy_wire::process_end::{EndKind, ProcessEnd};
 
 /// The exit codes of a clean stop: success, and 128 plus the number of SIGHUP, SIGINT, SIGQUIT or SIGTERM.

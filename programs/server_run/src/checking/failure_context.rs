@@ -6,10 +6,10 @@ use crate::machine::failed_calls::CallError;
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::engine::host::position;
-use seaworthy_engine::engine::report::excused_ends::EndExcuse;
 use seaworthy_engine::interface::replica::Replica;
 use seaworthy_log_parsers::Reason;
 use seaworthy_shared_types::Milestone;
+use seaworthy_shared_types::server_counts::EndExcuse;
 
 /// How long a process may take to react to a failed call. Docker gives a server as long to shut down.
 pub(super) const REACTION_TIME: Span = Span::seconds(10);

@@ -12,13 +12,13 @@ use seaworthy_engine::base::property::{About, PropertyRule, Quoted, Violation, r
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::engine::host::position;
 use seaworthy_engine::engine::judging::WorldView;
-use seaworthy_engine::engine::report::excused_ends::EndExcuse;
 use seaworthy_engine::engine::world::Stop;
 use seaworthy_engine::interface::replica::Replica;
 use seaworthy_log_parsers::log_template::template;
 use seaworthy_log_parsers::phrases::Excerpt;
 use seaworthy_log_parsers::signature::Signature;
 use seaworthy_log_parsers::{Mistake, MistakeKind, Reason, mistakes, printable, without_colors};
+use seaworthy_shared_types::server_counts::EndExcuse;
 use seaworthy_wire::process_end::{EndKind, ProcessEnd};
 use std::collections::BTreeMap;
 

@@ -3,16 +3,25 @@
 use crate::ServerRun;
 use seaworthy_engine::base::collections::shared_sort::tree_of;
 use seaworthy_engine::base::control_runs::served_requests::FinalAnswers;
+use seaworthy_engine::base::declarations::server_design::{DeclaredServer, named_setting};
 use seaworthy_engine::base::fault::host_fault::HostFault;
 use seaworthy_engine::base::fault::{FAULT_KINDS, FaultKind};
+use seaworthy_engine::base::text::short_text::listed;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::engine::host::Host;
-use seaworthy_engine::engine::report::{Activity, TriedSettings, Uptime};
 use seaworthy_engine::engine::world::Stop;
 use seaworthy_engine::interface::replica::Replica;
 use seaworthy_engine::scenarios::model::Purpose;
-use seaworthy_shared_types::Milestone;
+use seaworthy_log_parsers::printable;
+use seaworthy_shared_types::server_counts::tried_settings::{LIST_WIDTH, Values};
+use seaworthy_shared_types::server_counts::{Activity, TriedSettings, Uptime};
+use seaworthy_shared_types::{Milestone, Tries};
 use std::collections::BTreeMap;
+
+/// A node that serves is unreliable if it leaves more than `UNANSWERED_MIN` requests unanswered, and more than
+/// `UNANSWERED_PER_ANSWER` for each one that it answers.
+const UNANSWERED_MIN: u64 = 20;
+const UNANSWERED_PER_ANSWER: u64 = 3;
 
 impl<R: Replica> ServerRun<'_, '_, R> {
     pub(crate) fn server_activity(&self, final_answers: &FinalAnswers, stop: &Stop) -> Box<Activity> {
@@ -52,7 +61,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             late_answers: self.world.observers.judge.unjudged_late_answers(),
             exchanges: self.exchange_counts(),
             uptime: self.uptime(),
-            settings: server.and_then(|server| TriedSettings::of_run(server, &self.world.scenario.settings)),
+            settings: server.and_then(|server| tried_settings(server, &self.world.scenario.settings)),
             ..Activity::default()
         };
         // This matters only without clients, whose answers are checked while the faults last anyway.
@@ -64,14 +73,14 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             activity.runs_with_assertions.count(is_in_time);
         }
         if let (Some(settings), Stop::Cutoff(_)) = (&mut activity.settings, stop) {
-            settings.note_undecided();
+            note_undecided(settings);
         }
         for ((_, property), code) in
             counts.last_checks.iter().filter(|(_, code)| !matches!(code, Some(0 | 1)))
         {
             activity.unclear_checks.note(property, *code);
         }
-        activity.note_final_answers(final_answers);
+        note_final_answers(&mut activity, final_answers);
         Box::new(activity)
     }
 
@@ -126,4 +135,42 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
         services
     }
+}
+
+fn note_final_answers(activity: &mut Activity, final_answers: &FinalAnswers) {
+    if final_answers.is_complete {
+        for node in &final_answers.absent {
+            activity.silent_nodes.insert(node.to_string(), 1);
+        }
+    }
+    let tried = final_answers.later_requests;
+    let succeeded = final_answers.later_answers;
+    let unanswered = tried - succeeded;
+    if UNANSWERED_MIN.max(UNANSWERED_PER_ANSWER * succeeded) < unanswered {
+        activity.unreliable_runs = 1;
+        activity.unreliable_requests = Tries { tried, succeeded };
+    }
+}
+
+/// The values of a run whose scenario has `chosen` some of them. `None` if the server has no settings.
+fn tried_settings(server: &DeclaredServer, chosen: &BTreeMap<String, String>) -> Option<TriedSettings> {
+    let mut settings =
+        TriedSettings { overridden: server.overridden_settings.clone(), ..TriedSettings::default() };
+    let mut later = Values::new();
+    for (name, values) in server.settings.iter().rev() {
+        let value = chosen.get(name).or(values.first())?;
+        settings.declared.insert(name.clone(), values.iter().cloned().collect());
+        settings.tried.entry(name.clone()).or_default().insert(value.clone(), later.clone());
+        later.entry(name.clone()).or_default().insert(value.clone());
+    }
+    (!later.is_empty()).then_some(settings)
+}
+
+/// Notes that the run is undecided. Its settings may be the cause, for example if they break a suite.
+fn note_undecided(settings: &mut TriedSettings) {
+    let used = settings
+        .tried
+        .iter()
+        .flat_map(|(name, values)| values.keys().map(|value| named_setting(name, value)));
+    settings.undecided.insert(printable(&listed(used), LIST_WIDTH));
 }

@@ -2,9 +2,9 @@
 
 use super::Requests;
 use super::link::Link;
-use seaworthy_engine::engine::report::ExchangeKind;
 use seaworthy_engine::scenarios::exchange::{Effect, REPETITIONS_MAX};
 use seaworthy_log_parsers::printable;
+use seaworthy_shared_types::server_counts::ExchangeKind;
 
 /// The most characters in the name of an exchange.
 const NAME_MAX: usize = 200;

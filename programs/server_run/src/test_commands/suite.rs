@@ -17,10 +17,10 @@ use seaworthy_engine::base::control_runs::suite_control::{DoubtedRecovery, Suite
 use seaworthy_engine::base::property::rule;
 use seaworthy_engine::base::randomness::Stream;
 use seaworthy_engine::base::time::{Span, Time};
-use seaworthy_engine::engine::report::EmptyPass;
 use seaworthy_engine::engine::world::Stop;
 use seaworthy_engine::interface::replica::Replica;
 use seaworthy_log_parsers::TestTally;
+use seaworthy_shared_types::server_counts::EmptyPass;
 use seaworthy_shared_types::{HostId, SUITE, TestKind};
 use seaworthy_wire::host::{Call, HostEvent};
 use seaworthy_wire::test_commands::is_whole_output;

@@ -23,7 +23,7 @@ use seaworthy_core::Application;
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::collections::shared_sort::tree_of;
 use seaworthy_engine::base::collections::sorted_map::{SortedMap, SortedSet};
-use seaworthy_engine::base::control_runs::served_requests::{Service, Tries};
+use seaworthy_engine::base::control_runs::served_requests::Service;
 use seaworthy_engine::base::declarations::declaration::Declaration;
 use seaworthy_engine::base::history::{ClientId, Completion, OperationId};
 use seaworthy_engine::base::property::{PropertyRule, Violation};
@@ -39,6 +39,7 @@ use seaworthy_engine::scenarios::Scenario;
 use seaworthy_engine::scenarios::model::Operations;
 use seaworthy_engine::scenarios::random_operations::{ClientRng, RandomOperations};
 use seaworthy_history::workloads::{Checker, OperationType, Rule};
+use seaworthy_shared_types::Tries;
 use std::collections::BTreeMap;
 
 /// The pauses before a final read is repeated.

@@ -23,6 +23,7 @@ pub use failures::known_cause::KnownCause;
 pub use failures::known_file::KnownFile;
 pub use gaps::counted_gaps::{gaps_in_counts, not_tested_by_run};
 pub use gaps::not_tested::{Lists, MARK_OF_HOST, fault_name_for};
+pub use gaps::servers::{gap_of_readiness, gap_of_test_folders};
 pub use results::check_results::CheckResult;
 pub use results::checks::TestedFile;
 pub use results::observed::{Observed, ObservedRecord};

@@ -54,14 +54,14 @@ const OBJECTS: &[Section] = &[
     section("Suspects", &["sim/engine/src/engine/report/suspects.rs::Suspect"]),
     section("Similar runs", &["sim/src/frontend/cli/commands/replay_similar.rs::SimilarRuns"]),
     section("Other causes", &["sim/src/frontend/cli/commands/replay_similar.rs::OtherCause"]),
-    section("Activity", &["sim/engine/src/engine/report/activity.rs::Activity"]).without(&[
+    section("Activity", &["sim/shared_types/src/server_counts/activity.rs::Activity"]).without(&[
         "late_answers",
         "exchanges",
         "uptime",
         "settings",
     ]),
-    section("Antithesis SDKs", &["sim/engine/src/engine/report/sdk_use.rs::SdkUse"]),
-    section("Hidden failures", &["sim/engine/src/engine/report/sdk_use.rs::HiddenFailure"]),
+    section("Antithesis SDKs", &["sim/shared_types/src/server_counts/sdk_use.rs::SdkUse"]),
+    section("Hidden failures", &["sim/shared_types/src/server_counts/sdk_use.rs::HiddenFailure"]),
     section(
         "Lines under faults",
         &[

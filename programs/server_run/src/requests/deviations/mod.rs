@@ -15,8 +15,8 @@ mod balance;
 use super::protocols::plain_text::Answer;
 use super::{End, Request, Requests, Write};
 use seaworthy_engine::base::time::Time;
-use seaworthy_engine::engine::report::ExchangeCounts;
 use seaworthy_shared_types::HostId;
+use seaworthy_shared_types::server_counts::ExchangeCounts;
 use std::collections::BTreeMap;
 use usual::Comparison;
 

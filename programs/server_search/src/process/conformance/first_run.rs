@@ -20,6 +20,7 @@ use seaworthy_engine::scenarios::Scenario;
 use seaworthy_engine::scenarios::model::{Action, TimelineEvent};
 use seaworthy_engine::scenarios::scalar::Target;
 use seaworthy_history::workloads::Rule;
+use seaworthy_search::sweep::gap_of_readiness;
 use seaworthy_shared_types::{ADVICE_ON_MARKS, HostId};
 use serde::Deserialize;
 use serde_json::Value;
@@ -172,7 +173,7 @@ impl FirstRun<'_> {
 
     /// Checks the `ready` command. If the first run ended before it succeeded, a second run waits for it.
     fn readiness(&self) -> CheckResult {
-        let gap = |run: &Run| run.report.reached.activity.as_ref()?.gap_of_readiness();
+        let gap = |run: &Run| gap_of_readiness(run.report.reached.activity.as_ref()?);
         if gap(self.run).is_none() {
             return CheckResult::Passed;
         }

@@ -9,6 +9,7 @@ use seaworthy_engine::scenarios::model::SharedStart;
 use seaworthy_log_parsers::printable;
 use seaworthy_search::scenarios::SystemDescription;
 use seaworthy_search::simulator::{RunRequest, Simulator};
+use seaworthy_search::sweep::gap_of_test_folders;
 use seaworthy_shared_types::{TestKind, template_of};
 use std::collections::BTreeSet;
 
@@ -46,9 +47,8 @@ pub(super) fn check(
         };
         let (run, _) = simulator.execute(RunRequest::new(&scenario, 0));
         reached.add(&run.reached);
-        let counts =
-            run.reached.activity.as_ref().and_then(|activity| activity.tests.clone()).unwrap_or_default();
-        let gaps = counts.gaps_of_folders().chain(counts.gaps_of_empty_passes());
+        let counts = run.reached.test_counts().cloned().unwrap_or_default();
+        let gaps = gap_of_test_folders(&counts).into_iter().chain(counts.gaps_of_empty_passes());
         warnings.extend(gaps.map(|gap| gap.to_string()));
         let tries = counts.commands.get(&command.name).copied().unwrap_or_default();
         let result = match (&run.violation, run.cutoff) {

@@ -7,7 +7,6 @@ use crate::base::collections::sorted_map::SortedMap;
 use crate::base::time::Span;
 use crate::base::workloads::Kind;
 use seaworthy_core::types::NodeId;
-use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -87,24 +86,6 @@ pub struct FinalAnswers {
     /// The nodes that were asked, and have answered nothing.
     pub absent: Vec<NodeId>,
     /// How many requests nodes received after first answering that kind of request, and how many of those they answered.
-    pub(crate) later_requests: u64,
-    pub(crate) later_answers: u64,
-}
-
-/// How often something was tried, and how often that has succeeded.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Tries {
-    pub tried: u64,
-    pub succeeded: u64,
-}
-
-impl Tries {
-    pub fn count(&mut self, has_succeeded: bool) {
-        self.add(Self { tried: 1, succeeded: has_succeeded.into() });
-    }
-
-    pub(crate) fn add(&mut self, other: Self) {
-        self.tried += other.tried;
-        self.succeeded += other.succeeded;
-    }
+    pub later_requests: u64,
+    pub later_answers: u64,
 }

@@ -1,12 +1,17 @@
 //! The declarations that apply only to servers.
 
 use crate::base::excuse::Excuse;
+use crate::base::text::safe_text::Shell;
 use crate::base::time::Span;
 use crate::base::workloads::{SIZE_MAX, Workload};
+use seaworthy_log_parsers::printable;
 use std::collections::BTreeMap;
 
 const DEFAULT_DISK_SIZE: u64 = 8 << 30;
 const DEFAULT_MAX_VALUE_SIZE: u64 = 60_000;
+
+/// How many characters of a setting's value a report shows.
+pub const SETTING_VALUE_MAX: usize = 100;
 
 /// Describes what a server supports and which faults it should survive. Pass it to
 /// [`Design::server`](crate::base::declarations::design::Design::server), and see `docs/faults.md` for a guide.
@@ -196,4 +201,9 @@ impl DeclaredServer {
     pub fn builder(self) -> ServerDesign {
         ServerDesign { declared: self }
     }
+}
+
+/// Formats one value of a [setting](DeclaredServer::settings) as `NAME=value`.
+pub fn named_setting(name: &str, value: &str) -> String {
+    format!("{name}={}", printable(&Shell::Posix.word(value), SETTING_VALUE_MAX))
 }

@@ -21,6 +21,11 @@ pub fn grouped(number: u64) -> String {
     text
 }
 
+/// Formats a count with its noun, as in `1 run` or `1,200 runs`.
+pub fn counted(count: u64, one: &str, several: &str) -> String {
+    format!("{} {}", grouped(count), if count == 1 { one } else { several })
+}
+
 /// Formats an ordinal, as in `1st`, `12th` or `23rd`.
 pub fn ordinal(number: u64) -> String {
     let suffix = match (number % 100, number % 10) {

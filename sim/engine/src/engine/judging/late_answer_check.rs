@@ -5,11 +5,11 @@ use super::late_answers::{CheckerInput, LateAnswer, LateAnswers};
 use super::{Judge, WorldView, setup};
 use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
 use crate::base::property::{Violation, rule};
-use crate::engine::report::LateAnswerCounts;
 use crate::interface::replica::Replica;
 use seaworthy_core::Application;
 use seaworthy_core::types::NodeId;
 use seaworthy_log_parsers::printable;
+use seaworthy_shared_types::server_counts::LateAnswerCounts;
 use std::collections::BTreeMap;
 
 /// How many characters of a command or an answer a report quotes.

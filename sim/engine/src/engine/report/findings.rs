@@ -3,7 +3,8 @@
 //! CI reads only the exit code, so anything that makes an `ok` untrue has to be one of the findings. A gap that Seaworthy itself
 //! chose, such as a rare fault that no run had, is not one.
 
-use super::{Extent, Gap, RunReport, Verdict};
+use super::{Gap, RunReport, Verdict};
+use crate::base::text::short_text::counted;
 use serde::Serialize;
 
 /// What runs, or checks of histories, say about a system, from the best to the worst.
@@ -91,10 +92,10 @@ impl RunReport {
         if let Some(findings) = &self.reached.findings_of_command {
             return (**findings).clone();
         }
-        let mut findings = self.reached.findings(Extent::Selection);
+        let mut findings = self.reached.findings();
         findings.has_new_failure = self.fails();
         if self.verdict == Verdict::Cutoff {
-            findings.doubts.insert(0, Gap::of_undecided_runs(1));
+            findings.doubts.insert(0, gap_of_undecided_runs(1));
         }
         // The violation that the scenario expects shows that the run has checked what it was written for.
         if self.violation.is_some() {
@@ -104,9 +105,7 @@ impl RunReport {
     }
 }
 
-impl Gap {
-    pub fn of_undecided_runs(count: u64) -> Self {
-        let runs = super::suite_counts::counted(count, "run", "runs");
-        Self::new(format!("{runs} ended without a verdict"), "Use `replay` to see why.")
-    }
+pub fn gap_of_undecided_runs(count: u64) -> Gap {
+    let runs = counted(count, "run", "runs");
+    Gap::new(format!("{runs} ended without a verdict"), "Use `replay` to see why.")
 }

@@ -2,7 +2,7 @@
 
 mod gaps;
 
-pub use gaps::Gap;
+pub use gaps::ANSWER_PROPERTIES;
 
 use crate::base::collections::sorted_map::SortedMap;
 use crate::base::excuse::Excuse;
@@ -35,7 +35,7 @@ pub struct NotJudged {
     pub passed: Vec<&'static str>,
 }
 
-pub(super) fn is_zero(count: &u64) -> bool {
+fn is_zero(count: &u64) -> bool {
     *count == 0
 }
 
@@ -96,7 +96,7 @@ impl NotJudged {
     }
 
     /// Each property that no run has judged, with its most frequent excuse.
-    fn never(&self) -> impl Iterator<Item = (&str, Excuse)> {
+    pub fn never(&self) -> impl Iterator<Item = (&str, Excuse)> {
         self.never.iter().flatten().filter_map(|name| {
             let (excuse, _) = self.excuses.get(name)?.iter().max_by_key(|(_, count)| **count)?;
             Some((name.as_ref(), *excuse))

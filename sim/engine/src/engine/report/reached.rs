@@ -1,19 +1,18 @@
 //! The statistics of a run or a sweep: which marks and fault points it reached, which parts of its scenario had no effect,
 //! and which checks it could not make. Reports derive their "Not tested" section from them.
 
-use super::dropped_lines::DroppedLines;
-use super::excused_ends::ExcusedEnds;
-use super::suite_counts::counted;
 use super::{
-    Activity, Cutoff, Extent, Findings, FoundViolation, Gap, NotJudged, RunReport, SdkUse, Suspects,
-    TwoLeaders, Verdict, WaitCounts,
+    Cutoff, Extent, Findings, FoundViolation, Gap, NotJudged, RunReport, Suspects, TwoLeaders, Verdict,
+    WaitCounts,
 };
 use crate::base::collections::shared_sort::tree_of;
 use crate::base::control_runs::served_requests::FinalAnswers;
 use crate::base::control_runs::suite_control::SuiteCourse;
+use crate::base::text::short_text::counted;
 use crate::scenarios::Unused;
 use crate::scenarios::model::EndedWait;
 use seaworthy_core::types::NodeId;
+use seaworthy_shared_types::server_counts::{Activity, DroppedLines, ExcusedEnds, SdkUse, TestCounts};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -144,34 +143,27 @@ pub enum AfterOverrun {
 
 #[doc(hidden)]
 impl Reached {
-    /// What these counts show about runs that neither failed nor hit a limit.
-    pub fn findings(&self, extent: Extent) -> Findings {
-        Findings {
-            has_new_failure: false,
-            doubts: Vec::from_iter(self.suspects.doubt()),
-            unexercised: self.unexercised(extent),
-        }
+    /// What these counts show about runs that neither failed nor hit a limit. A search of random scenarios must exercise more
+    /// than this requires.
+    pub fn findings(&self) -> Findings {
+        let of_tests = self.test_counts().and_then(TestCounts::gap_of_all_commands);
+        let mut unexercised = Vec::from_iter(of_tests.or_else(|| self.gap_of_nothing_checked()));
+        unexercised.extend(self.not_judged.unexercised(Extent::Selection));
+        Findings { has_new_failure: false, doubts: Vec::from_iter(self.suspects.doubt()), unexercised }
     }
 
-    fn unexercised(&self, extent: Extent) -> Vec<Gap> {
-        let tests = self.activity.as_ref().and_then(|activity| activity.tests.as_ref());
-        let mut gaps = tests.map_or_else(Vec::new, |tests| tests.unexercised(extent));
-        if gaps.is_empty() && self.nothing_checked == Some(true) {
-            gaps.push(Gap::new(
+    /// The counts of the test commands, if the system has any.
+    pub fn test_counts(&self) -> Option<&TestCounts> {
+        self.activity.as_ref()?.tests.as_ref()
+    }
+
+    pub fn gap_of_nothing_checked(&self) -> Option<Gap> {
+        (self.nothing_checked == Some(true)).then(|| {
+            Gap::new(
                 "the system has no clients, and no fact or property of its own was checked",
                 "Give it a workload, a test command or a property to check.",
-            ));
-        }
-        gaps.extend(self.not_judged.unexercised(extent));
-        if let Extent::Search { runs } = extent {
-            gaps.extend(self.activity.iter().flat_map(|activity| activity.unexercised(runs)));
-            let is_server = self.activity.is_some();
-            if gaps.is_empty() && is_server {
-                gaps.extend(self.not_judged.idle_guarantees());
-            }
-            gaps.extend(self.sdk.iter().flat_map(|sdk| sdk.unexercised(runs)));
-        }
-        gaps
+            )
+        })
     }
 
     /// Warns if the nodes ignored every `campaign` action in many of the `runs`.

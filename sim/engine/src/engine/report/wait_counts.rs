@@ -1,10 +1,10 @@
 //! Counts how often the timeline's `wait_until` actions reached the situation that they waited for.
 
-use super::not_judged::Gap;
-use crate::base::control_runs::served_requests::Tries;
+use super::Gap;
 use crate::base::text::serialized_name::serialized_name;
 use crate::base::text::short_text::{grouped, listed};
 use crate::scenarios::model::{NodeSituation, Wait};
+use seaworthy_shared_types::Tries;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 

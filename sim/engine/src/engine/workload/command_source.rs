@@ -1,6 +1,6 @@
 //! The trait by which clients get the commands of an application.
 
-use crate::base::control_runs::served_requests::{Service, Tries};
+use crate::base::control_runs::served_requests::Service;
 use crate::base::history::{ClientId, Completion, OperationId};
 use crate::base::property::Violation;
 use crate::base::randomness::Randomness;
@@ -9,6 +9,7 @@ use crate::base::workloads::Kind;
 use seaworthy_core::Application;
 use seaworthy_core::types::{Bytes, NodeId};
 use seaworthy_history::workloads::OperationType;
+use seaworthy_shared_types::Tries;
 use std::collections::BTreeMap;
 
 /// Draws the commands of one run.

@@ -1,6 +1,6 @@
 //! The gaps that follow from the counts of one run, or from their sum over many.
 
-use super::servers::{self, ExchangeChoice, dropped_lines};
+use super::servers::{self, ExchangeChoice, dropped_lines, sdk};
 use seaworthy_engine::engine::report::{Gap, Reached, RunReport};
 
 /// The items of a run's "Not tested" section.
@@ -19,7 +19,7 @@ pub(super) fn gaps_with(reached: &Reached, runs: u64, choice: ExchangeChoice) ->
     gaps.extend(reached.gap_of_campaigns(runs));
     gaps.extend(reached.not_judged.gaps(runs));
     gaps.extend(reached.suspects.gap());
-    gaps.extend(reached.sdk.iter().flat_map(|sdk| sdk.gaps()));
+    gaps.extend(reached.sdk.as_deref().into_iter().flat_map(sdk::gaps));
     gaps.extend(reached.activity.iter().flat_map(|activity| servers::gaps(activity, runs, choice)));
     gaps.extend(reached.waits.gap());
     gaps.extend(routine_gaps(reached));

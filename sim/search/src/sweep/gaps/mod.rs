@@ -1,7 +1,7 @@
 //! Works out what a sweep has reached, and what it must list under "Not tested".
 
 mod reached;
-mod servers;
+pub(super) mod servers;
 pub(super) mod counted_gaps;
 pub(super) mod not_tested;
 mod spared_nodes;

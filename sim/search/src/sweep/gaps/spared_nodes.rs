@@ -4,7 +4,8 @@ use crate::sweep::Summary;
 use crate::sweep::results::ruled_out_faults::RuledOutFaults;
 use seaworthy_engine::base::fault::{FAULT_KINDS, FaultKind};
 use seaworthy_engine::base::text::short_text::listed;
-use seaworthy_engine::engine::report::{Activity, Gap};
+use seaworthy_engine::engine::report::Gap;
+use seaworthy_shared_types::server_counts::Activity;
 use std::collections::BTreeMap;
 
 /// The plain ways to end a process.

@@ -2,11 +2,12 @@
 //! whole command can know, such as an interruption.
 
 use super::checks::Checks;
+use super::unexercised::unexercised_in_search;
 use crate::generators::{EACH_EXCHANGE, Generator};
 use crate::scenarios::SystemDescription;
 use crate::sweep::{Batch, KnownFile, Seeds, Source, Summary};
 use seaworthy_engine::base::fault::counted_faults::injected_faults;
-use seaworthy_engine::engine::report::{Extent, Findings, Gap, RunReport};
+use seaworthy_engine::engine::report::{Extent, Findings, Gap, RunReport, gap_of_undecided_runs};
 
 /// If at least this many random runs all stop at a known cause, that is no longer chance.
 const KNOWN_RUNS_MIN: u64 = 5;
@@ -45,11 +46,14 @@ impl Summary {
     /// The new failures, the reasons to doubt the result, and what the runs left unexercised.
     pub fn findings(&self) -> Findings {
         let extent = self.extent();
-        let mut findings = self.reached.findings(extent);
+        let mut findings = self.reached.findings();
+        if let Extent::Search { runs } = extent {
+            findings.unexercised = unexercised_in_search(&self.reached, runs);
+        }
         findings.has_new_failure =
             0 < self.tally.failed() || self.hidden_failures().next().is_some() || self.fails_for_suspects();
         if 0 < self.tally.cutoffs {
-            findings.doubts.insert(0, Gap::of_undecided_runs(self.tally.cutoffs));
+            findings.doubts.insert(0, gap_of_undecided_runs(self.tally.cutoffs));
         }
         // A regression test that still shows its violation has checked what it was written for.
         if extent == Extent::Selection && self.has_accepted_violation() {

@@ -12,4 +12,5 @@ pub(super) mod stored_summary;
 mod earlier_versions;
 pub(super) mod check_results;
 pub(super) mod tested_files;
+pub(super) mod unexercised;
 mod findings;

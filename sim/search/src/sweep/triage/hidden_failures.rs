@@ -9,7 +9,8 @@ use seaworthy_engine::base::execution::catch_panic::catch_panic;
 use seaworthy_engine::base::property::Property;
 use seaworthy_engine::base::text::program::program;
 use seaworthy_engine::base::text::safe_text::{path_argument, shell_quoted};
-use seaworthy_engine::engine::report::{HiddenFailure, Reached};
+use seaworthy_engine::engine::report::Reached;
+use seaworthy_shared_types::server_counts::HiddenFailure;
 use std::collections::BTreeMap;
 
 /// How many times one run is repeated, at most.

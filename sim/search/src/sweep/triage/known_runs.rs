@@ -7,7 +7,8 @@ use crate::sweep::failures::known_cause::{Form, KnownCause, KnownRun};
 use crate::sweep::results::checks::violated_names;
 use crate::sweep::{Failure, KnownFile, Outcome, Source, Summary, Tally};
 use seaworthy_engine::base::text::short_text::listed;
-use seaworthy_engine::engine::report::{Gap, HiddenFailure, RunReport};
+use seaworthy_engine::engine::report::{Gap, RunReport};
+use seaworthy_shared_types::server_counts::HiddenFailure;
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 

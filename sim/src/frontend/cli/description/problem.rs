@@ -5,11 +5,12 @@ use super::verdict::Tone;
 use super::wording::counted;
 use seaworthy_engine::base::property::Property;
 use seaworthy_engine::base::text::safe_text::path_argument;
-use seaworthy_engine::engine::report::{HiddenFailure, Suspect};
+use seaworthy_engine::engine::report::Suspect;
 use seaworthy_search::output::artifact::commands_for;
 use seaworthy_search::sweep::{
     CauseGroup, Failure, FailureCause, KnownCause, Summary, SuspectText, UndecidedRun,
 };
+use seaworthy_shared_types::server_counts::HiddenFailure;
 
 #[derive(Clone)]
 pub(crate) struct Problem {

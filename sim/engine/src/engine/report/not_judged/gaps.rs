@@ -8,9 +8,10 @@ use crate::base::property::{Property, PropertyRule, TABLE};
 use crate::base::text::short_text::{first_items, grouped};
 use crate::engine::report::Extent;
 use seaworthy_log_parsers::printable;
+use seaworthy_shared_types::Gap;
 
 /// The properties that check the answers that clients receive. A system has one of them, or one per workload.
-const ANSWER_PROPERTIES: [Property; 8] = [
+pub const ANSWER_PROPERTIES: [Property; 8] = [
     Property::Linearizability,
     Property::NO_LOST_UPDATES,
     Property::REGISTER,
@@ -26,27 +27,6 @@ const NAMES_WIDTH: usize = 60;
 
 /// In a sweep with fewer runs, a check may be excused in most of them by chance.
 const RUNS_MIN: u64 = 10;
-
-/// Something that the runs did not test: one item of the "Not tested" section.
-#[derive(Clone, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
-pub struct Gap {
-    /// A clause without a full stop, such as `no answer was checked`.
-    pub what: String,
-    /// What to change, in whole sentences.
-    pub remedy: String,
-}
-
-impl Gap {
-    pub fn new(what: impl Into<String>, remedy: &str) -> Self {
-        Self { what: what.into(), remedy: remedy.to_owned() }
-    }
-}
-
-impl std::fmt::Display for Gap {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "{}. {}", self.what, self.remedy)
-    }
-}
 
 /// What is missing if a check is never judged, the most important first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -86,7 +66,7 @@ impl NotJudged {
     }
 
     /// The gaps that leave a check of the user's, or the answers to the clients, without any verdict.
-    pub(crate) fn unexercised(&self, extent: Extent) -> Vec<Gap> {
+    pub fn unexercised(&self, extent: Extent) -> Vec<Gap> {
         let is_search = extent != Extent::Selection;
         let mut groups = self.never_judged_by_reason();
         groups.retain(|(missing, excuse), _| match missing {
@@ -96,30 +76,6 @@ impl NotJudged {
             _ => false,
         });
         groups.iter().map(|((missing, excuse), names)| gap(*missing, *excuse, names)).collect()
-    }
-
-    /// The guarantees and workloads of a server for which a whole search has found nothing to judge.
-    pub(crate) fn idle_guarantees(&self) -> Vec<Gap> {
-        // Leave out `no_lost_updates`, which every convergent system gets without asking for it.
-        let of_answers =
-            ANSWER_PROPERTIES.into_iter().filter(|property| *property != Property::NO_LOST_UPDATES);
-        let gap_of_property = |property: Property| {
-            let (name, excuse) = self.never().find(|(name, _)| *name == property.name())?;
-            let remedy = match excuse {
-                Excuse::NoOccasion if property == Property::CONVERGENCE => "Run at least two nodes.",
-                Excuse::NoOccasion => "Run more seeds, and let the clients both update and read.",
-                Excuse::NotShown if property == Property::CONVERGENCE => {
-                    "Use --trace to see why `value` never succeeds."
-                }
-                Excuse::NotShown => "Let the `client` include `versions` in its answers.",
-                _ => return None,
-            };
-            Some(Gap::new(format!("{name} was never checked: {}", excuse.words()), remedy))
-        };
-        of_answers
-            .chain([Property::CONVERGENCE, Property::READ_YOUR_WRITES, Property::MONOTONIC_READS])
-            .filter_map(gap_of_property)
-            .collect()
     }
 
     fn never_judged_by_reason(&self) -> SortedMap<(Missing, Excuse), Vec<String>> {

@@ -1,6 +1,6 @@
 //! What the clients of a server know about their operations, for the judge and the report.
 
-use crate::base::control_runs::served_requests::{FinalAnswers, Tries};
+use crate::base::control_runs::served_requests::FinalAnswers;
 use crate::base::history::OperationId;
 use crate::base::property::{About, Sentence};
 use crate::base::time::Time;
@@ -8,6 +8,7 @@ use crate::engine::workload::{Clients, Delays};
 use seaworthy_core::Application;
 use seaworthy_core::types::NodeId;
 use seaworthy_log_parsers::printable;
+use seaworthy_shared_types::Tries;
 use std::collections::BTreeMap;
 
 /// How many characters of a command a report quotes.

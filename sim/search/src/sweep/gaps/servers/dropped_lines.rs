@@ -1,6 +1,7 @@
 //! Warns that some log lines were never compared with those of runs without faults.
 
-use seaworthy_engine::engine::report::{DroppedLines, Gap};
+use seaworthy_engine::engine::report::Gap;
+use seaworthy_shared_types::server_counts::DroppedLines;
 
 pub(crate) fn gap(dropped: &DroppedLines) -> Option<Gap> {
     let reason = match dropped.runs {

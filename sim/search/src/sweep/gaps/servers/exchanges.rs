@@ -1,10 +1,10 @@
 //! Lists the exchanges between services that no fault has interrupted, and the work that could not be compared with its usual effects.
 
 use seaworthy_engine::base::collections::shared_sort::SharedSort;
-use seaworthy_engine::base::text::short_text::first_items;
-use seaworthy_engine::engine::report::exchange_counts::NAMES_MAX;
-use seaworthy_engine::engine::report::suite_counts::counted;
-use seaworthy_engine::engine::report::{ExchangeCounts, Gap};
+use seaworthy_engine::base::text::short_text::{counted, first_items};
+use seaworthy_engine::engine::report::Gap;
+use seaworthy_shared_types::server_counts::ExchangeCounts;
+use seaworthy_shared_types::server_counts::exchange_counts::NAMES_MAX;
 use std::collections::BTreeSet;
 
 /// Roughly how many characters the names in one gap may take.
@@ -107,7 +107,7 @@ fn gap_of_interruptions(counts: &ExchangeCounts, choice: ExchangeChoice) -> Opti
 #[cfg(test)]
 mod tests {
     use super::*;
-    use seaworthy_engine::engine::report::ExchangeKind;
+    use seaworthy_shared_types::server_counts::ExchangeKind;
 
     #[test]
     fn spared_writes_come_first_and_each_kind_of_unchecked_work_is_named() {

@@ -1,8 +1,8 @@
 //! Reports the answers of a server that arrived too late for any checker to see them.
 
-use seaworthy_engine::base::text::short_text::grouped;
-use seaworthy_engine::engine::report::suite_counts::counted;
-use seaworthy_engine::engine::report::{Gap, LateAnswerCounts};
+use seaworthy_engine::base::text::short_text::{counted, grouped};
+use seaworthy_engine::engine::report::Gap;
+use seaworthy_shared_types::server_counts::LateAnswerCounts;
 
 pub(super) fn gaps(counts: LateAnswerCounts) -> impl Iterator<Item = Gap> {
     let others = (0 < counts.others).then(|| Gap {

@@ -1,9 +1,11 @@
 //! Lists the values of a system file's settings that no run has tried, alone or in pairs.
 
+use seaworthy_engine::base::declarations::server_design::{SETTING_VALUE_MAX, named_setting};
 use seaworthy_engine::base::text::short_text::{first_items, grouped, listed};
-use seaworthy_engine::engine::report::tried_settings::{LIST_WIDTH, UNDECIDED_MAX, VALUE_MAX, Values, named};
-use seaworthy_engine::engine::report::{Gap, TriedSettings};
+use seaworthy_engine::engine::report::Gap;
 use seaworthy_log_parsers::printable;
+use seaworthy_shared_types::server_counts::TriedSettings;
+use seaworthy_shared_types::server_counts::tried_settings::{LIST_WIDTH, UNDECIDED_MAX, Values};
 
 const REMEDY: &str = "A sweep of random scenarios goes through the values and their pairs in turn, so give it more runs. \
                       You can also choose values in a scenario's `settings`.";
@@ -18,7 +20,8 @@ pub(super) fn gaps(settings: &TriedSettings) -> Vec<Gap> {
     gaps.extend(gap_of_undecided_runs(settings));
     for (name, values) in &settings.declared {
         let missing = values.iter().filter(|value| partners_of(settings, name, value).is_none());
-        let missing = Vec::from_iter(missing.map(|value| format!("`{}`", printable(value, VALUE_MAX))));
+        let missing =
+            Vec::from_iter(missing.map(|value| format!("`{}`", printable(value, SETTING_VALUE_MAX))));
         if !missing.is_empty() {
             let noun = if missing.len() == 1 { "value" } else { "values" };
             let what =
@@ -66,7 +69,11 @@ fn missing_pairs(settings: &TriedSettings) -> Vec<String> {
     for &(name, value, partners) in &used {
         for &(other, other_value, _) in used.iter().filter(|(other, ..)| name < *other) {
             if !partners.get(other).is_some_and(|values| values.contains(other_value)) {
-                pairs.push(format!("{} with {}", named(name, value), named(other, other_value)));
+                pairs.push(format!(
+                    "{} with {}",
+                    named_setting(name, value),
+                    named_setting(other, other_value)
+                ));
             }
         }
     }

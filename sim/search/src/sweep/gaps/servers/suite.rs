@@ -1,10 +1,10 @@
 //! Lists what the passes of an ordinary test suite have left untested.
 
-use seaworthy_engine::base::control_runs::served_requests::Tries;
-use seaworthy_engine::base::text::short_text::grouped;
+use seaworthy_engine::base::text::short_text::{counted, grouped};
 use seaworthy_engine::engine::report::Gap;
-use seaworthy_engine::engine::report::suite_counts::{NO_CACHE, SuiteCounts, counted};
 use seaworthy_log_parsers::printable;
+use seaworthy_shared_types::Tries;
+use seaworthy_shared_types::server_counts::suite_counts::{NO_CACHE, SuiteCounts};
 
 /// How many characters of a service's name are shown.
 const NAME_MAX: usize = 100;

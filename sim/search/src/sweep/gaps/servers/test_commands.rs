@@ -1,10 +1,10 @@
 //! Lists the test commands that never started, never passed or had to be killed.
 
 use super::suite;
-use seaworthy_engine::base::text::short_text::grouped;
-use seaworthy_engine::engine::report::suite_counts::counted;
-use seaworthy_engine::engine::report::test_counts::names;
-use seaworthy_engine::engine::report::{Gap, TestCounts};
+use crate::sweep::results::unexercised::{names, never_passed, never_started};
+use seaworthy_engine::base::text::short_text::{counted, grouped};
+use seaworthy_engine::engine::report::Gap;
+use seaworthy_shared_types::server_counts::TestCounts;
 use std::collections::BTreeMap;
 
 pub(super) fn gaps(tests: &TestCounts) -> Vec<Gap> {
@@ -20,15 +20,25 @@ pub(super) fn gaps(tests: &TestCounts) -> Vec<Gap> {
             "No fault or test command could start in these runs. Replay one with --trace to see which node is not ready.",
         );
     }
-    gaps.extend(tests.never_passed(|_| true));
-    gaps.extend(tests.never_started(|_| true));
+    gaps.extend(never_passed(tests, |_| true));
+    gaps.extend(never_started(tests, |_| true));
     gaps.extend(gaps_of_kills(tests));
-    gaps.extend(tests.gaps_of_folders());
+    gaps.extend(gap_of_test_folders(tests));
     gaps
 }
 
 pub(super) fn routine_gaps(tests: &TestCounts) -> Vec<Gap> {
     suite::routine_gaps(&tests.suite, tests.suite_after_faults)
+}
+
+/// The gap that comes from the test folders themselves, which more runs can't close.
+pub fn gap_of_test_folders(tests: &TestCounts) -> Option<Gap> {
+    tests.are_on_all_nodes.then(|| {
+        Gap::new(
+            "no node is ever killed",
+            "Every node runs test commands. Keep them in one role, and set `tests = \"\"` in the others.",
+        )
+    })
 }
 
 /// A command that is killed has no verdict, and may leave its work half done.

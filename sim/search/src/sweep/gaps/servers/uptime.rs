@@ -1,6 +1,7 @@
 //! Warns that no run waited long enough for work that a server does late, such as a daily compaction.
 
-use seaworthy_engine::engine::report::{Gap, Uptime};
+use seaworthy_engine::engine::report::Gap;
+use seaworthy_shared_types::server_counts::Uptime;
 
 /// Beyond this many seconds of uptime, only a timer that a program is known to have set is worth a mention.
 const LONG_UPTIME_SECONDS: u64 = 3_600;

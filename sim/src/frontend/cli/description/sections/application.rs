@@ -2,28 +2,24 @@
 
 use crate::frontend::cli::description::{Block, Cell, Column, Item, Medium, Section, Table, Tone, counted};
 use seaworthy_engine::base::collections::shared_sort::SharedSort;
-use seaworthy_engine::base::control_runs::served_requests::Tries;
 use seaworthy_engine::base::text::short_text::grouped;
-use seaworthy_engine::engine::report::{Reached, TestCounts};
+use seaworthy_engine::engine::report::Reached;
 use seaworthy_log_parsers::printable;
 use seaworthy_search::sweep::{CheckResult, Summary};
-use seaworthy_shared_types::SUITE;
+use seaworthy_shared_types::server_counts::TestCounts;
+use seaworthy_shared_types::{SUITE, Tries};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The maximum length of a test command's name in a sentence, in characters.
 const NAME_MAX: usize = 100;
 
-pub(crate) fn test_counts(reached: &Reached) -> Option<&TestCounts> {
-    reached.activity.as_ref()?.tests.as_ref()
-}
-
 pub(crate) fn tests_of_run(reached: &Reached) -> Section {
-    let Some(tests) = test_counts(reached) else { return Section::default() };
+    let Some(tests) = reached.test_counts() else { return Section::default() };
     Section::new("tests", "Test commands", [suite(tests), successes(tests)])
 }
 
 pub(crate) fn tests_of_sweep(summary: &Summary) -> Section {
-    let Some(tests) = test_counts(&summary.reached) else { return Section::default() };
+    let Some(tests) = summary.reached.test_counts() else { return Section::default() };
     let blocks = [
         suite(tests),
         successes(tests).only_in(Medium::Terminal),

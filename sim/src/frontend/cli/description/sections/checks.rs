@@ -1,7 +1,6 @@
 //! The report section that lists each property, assertion and rule, with the number of runs in which it held, was
 //! violated or was not judged.
 
-use super::application::test_counts;
 use crate::frontend::cli::description::{Block, Cell, Column, Description, Section, Table, Tone, counted};
 use seaworthy_engine::base::collections::shared_sort::SharedSort;
 use seaworthy_engine::base::property::TABLE;
@@ -48,7 +47,7 @@ impl Verdict {
 pub(crate) fn of_sweep(description: &Description<'_>, causes: &[CauseGroup]) -> Section {
     let summary = description.summary;
     let mut results = summary.check_results();
-    if let Some(tests) = test_counts(&summary.reached) {
+    if let Some(tests) = summary.reached.test_counts() {
         // Test commands have a table of their own, and an application that has them need not state facts.
         let is_unused = |result: &CheckResult<'_>| {
             result.name == "facts_agree" && Verdict::of(result) == Verdict::NotJudged

@@ -2,9 +2,9 @@
 //! such as lagging behind.
 
 use crate::frontend::cli::description::{Block, Cell, Section, Table, Tone};
-use seaworthy_engine::base::control_runs::served_requests::Tries;
 use seaworthy_engine::base::text::serialized_name::serialized_name;
 use seaworthy_search::sweep::Summary;
+use seaworthy_shared_types::Tries;
 
 const LEGEND: &str = "A move counts only if its node was really in the situation. A 0 means that the sweep tried but never \
                       reached the situation, and a dot means that it didn't try.";

@@ -99,7 +99,7 @@ impl SweepPage<'_> {
             let noun = if summary.known_causes.is_empty() { "cause" } else { "new cause" };
             format!("; {}", counted(causes.len() as u64, noun))
         };
-        let answers = match (summary.tally.operations.ok, application::test_counts(&summary.reached)) {
+        let answers = match (summary.tally.operations.ok, summary.reached.test_counts()) {
             (0, Some(_)) => String::new(),
             (answers, _) => format!(" and {}", counted(answers, "answer")),
         };

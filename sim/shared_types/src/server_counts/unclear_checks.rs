@@ -3,7 +3,7 @@
 //! Such a check leaves the previous result standing. That is right during a fault. If the check still ends that way once its node
 //! has had time to recover, the run is undecided. The counts here also cover the runs in which the node did not have to recover.
 
-use super::not_judged::Gap;
+use crate::Gap;
 use seaworthy_log_parsers::printable;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -29,7 +29,7 @@ impl UnclearChecks {
         *check = UnclearCheck { runs: 1, code: check.code.max(code) };
     }
 
-    pub(crate) fn is_empty(&self) -> bool {
+    pub(super) fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 

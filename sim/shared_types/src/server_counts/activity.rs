@@ -3,29 +3,13 @@
 
 use super::exchange_counts::ExchangeCounts;
 use super::late_answer_counts::LateAnswerCounts;
-use super::not_judged::Gap;
-use super::suite_counts::counted;
 use super::test_counts::TestCounts;
 use super::tried_settings::TriedSettings;
 use super::unclear_checks::UnclearChecks;
 use super::uptime::Uptime;
-use crate::base::control_runs::served_requests::{FinalAnswers, Tries};
-use crate::base::text::short_text::{grouped, listed};
-use seaworthy_log_parsers::printable;
+use crate::Tries;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
-
-/// With this many tries and no success, an operation counts as never exercised.
-const TRIES_FOR_VERDICT: u64 = 10;
-
-/// A node that serves is unreliable if it leaves more than `UNANSWERED_MIN` requests unanswered, and more than
-/// `UNANSWERED_PER_ANSWER` for each one that it answers.
-const UNANSWERED_MIN: u64 = 20;
-const UNANSWERED_PER_ANSWER: u64 = 3;
-
-/// How many characters of a command's name, and of a `ready` command's failure, a report quotes.
-pub const NAME_MAX: usize = 60;
-const FAILURE_MAX: usize = 1_000;
 
 /// The counts of one run, or their sum over several runs.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -83,22 +67,7 @@ pub struct Activity {
 }
 
 impl Activity {
-    pub fn note_final_answers(&mut self, final_answers: &FinalAnswers) {
-        if final_answers.is_complete {
-            for node in &final_answers.absent {
-                self.silent_nodes.insert(node.to_string(), 1);
-            }
-        }
-        let tried = final_answers.later_requests;
-        let succeeded = final_answers.later_answers;
-        let unanswered = tried - succeeded;
-        if UNANSWERED_MIN.max(UNANSWERED_PER_ANSWER * succeeded) < unanswered {
-            self.unreliable_runs = 1;
-            self.unreliable_requests = Tries { tried, succeeded };
-        }
-    }
-
-    pub(super) fn add(&mut self, other: &Self) {
+    pub fn add(&mut self, other: &Self) {
         for (sums, all) in [
             (&mut self.operations, &other.operations),
             (&mut self.operator_commands, &other.operator_commands),
@@ -147,68 +116,4 @@ impl Activity {
     pub fn name_of<'a>(&'a self, node: &'a str) -> &'a str {
         self.services.get(node).map_or(node, String::as_str)
     }
-
-    pub fn names_in<T>(&self, of_nodes: &BTreeMap<String, T>) -> String {
-        listed(of_nodes.keys().map(|node| self.name_of(node)))
-    }
-
-    /// Reports the nodes on which the `ready` command never succeeded, if there are any.
-    pub fn gap_of_readiness(&self) -> Option<Gap> {
-        let failure = self.unready_nodes.values().next()?;
-        Some(Gap {
-            what: format!("the `ready` command never succeeded on {}", self.names_in(&self.unready_nodes)),
-            remedy: format!("It {}", printable(failure, FAILURE_MAX)),
-        })
-    }
-
-    /// Lists what never worked in a search of `runs` runs.
-    pub(super) fn unexercised(&self, runs: u64) -> Vec<Gap> {
-        let mut gaps = self.failing_requests(TRIES_FOR_VERDICT, TRIES_FOR_VERDICT);
-        let has_every_run_started_late = runs <= self.late_starts;
-        if has_every_run_started_late {
-            gaps.extend(self.gap_of_late_starts(runs));
-        }
-        gaps
-    }
-
-    pub fn gap_of_late_starts(&self, runs: u64) -> Option<Gap> {
-        (0 < self.late_starts).then(|| {
-            Gap::new(
-                format!("the planned faults were left out{}", of_runs(self.late_starts, runs)),
-                "They were due before the first answer arrived. Shorten the first start, or declare longer `timeouts`.",
-            )
-        })
-    }
-
-    /// The operations and operator commands that were tried at least the given number of times, and never succeeded.
-    pub fn failing_requests(&self, operations_min: u64, commands_min: u64) -> Vec<Gap> {
-        let mut gaps = Vec::new();
-        // List no operations if nothing at all was answered, because another gap says so.
-        let has_answer = self.operations.values().any(|tries| 0 < tries.succeeded);
-        if has_answer {
-            for (name, tried) in never_succeeded(&self.operations, operations_min) {
-                let what = format!("no `{name}` was answered in {tried}");
-                gaps.push(Gap::new(what, "Run `process check` to see why it fails."));
-            }
-        }
-        for (name, tried) in never_succeeded(&self.operator_commands, commands_min) {
-            let what = format!("the operator's command `{name}` never succeeded in {tried}");
-            gaps.push(Gap::new(what, "Replay a run with --trace to see what it prints."));
-        }
-        gaps
-    }
-}
-
-/// The phrase ` in 3 of 10 runs`, or nothing if there was only one run.
-pub fn of_runs(count: u64, runs: u64) -> String {
-    match runs {
-        1 => String::new(),
-        _ => format!(" in {} of {} runs", grouped(count), grouped(runs)),
-    }
-}
-
-/// The names that were tried at least `least` times without success, each with its number of tries in words.
-fn never_succeeded(all: &BTreeMap<String, Tries>, least: u64) -> impl Iterator<Item = (String, String)> {
-    let failed = all.iter().filter(move |(_, tries)| least <= tries.tried && tries.succeeded == 0);
-    failed.map(|(name, tries)| (printable(name, NAME_MAX), counted(tries.tried, "try", "tries")))
 }

@@ -1,7 +1,6 @@
 //! Counts what a user's test suite left untested although it passed, for example because it skipped or cached its tests.
 
-use super::not_judged::Gap;
-use crate::base::text::short_text::grouped;
+use crate::Gap;
 use seaworthy_log_parsers::TestTally;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -82,7 +81,7 @@ pub const NO_CACHE: &str =
     "Turn off the test runner's cache, for example with `go test -count=1` or `gradle test --rerun`.";
 
 impl SuiteCounts {
-    pub(crate) fn is_empty(&self) -> bool {
+    pub(super) fn is_empty(&self) -> bool {
         *self == Self::default()
     }
 
@@ -127,9 +126,4 @@ impl SuiteCounts {
     pub(super) fn gaps_of_empty_passes(&self) -> impl Iterator<Item = Gap> {
         self.empty_passes.keys().map(|why| why.gap())
     }
-}
-
-/// Formats a count with its noun, as in `1 run` or `1,200 runs`.
-pub fn counted(count: u64, one: &str, several: &str) -> String {
-    format!("{} {}", grouped(count), if count == 1 { one } else { several })
 }

@@ -43,7 +43,7 @@ impl ExcusedEnds {
         *sum = sum.saturating_add(count);
     }
 
-    pub(super) fn add(&mut self, other: &Self) {
+    pub fn add(&mut self, other: &Self) {
         other.iter().for_each(|(excuse, place, count)| self.count(excuse, place, count));
     }
 

@@ -1,17 +1,10 @@
 //! Tracks which values of a system file's settings the runs have tried, alone and in pairs.
 
-use crate::base::declarations::server_design::DeclaredServer;
-use crate::base::text::safe_text::Shell;
-use crate::base::text::short_text::listed;
-use seaworthy_log_parsers::printable;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Roughly how many characters the list in one gap may take.
 pub const LIST_WIDTH: usize = 400;
-
-/// How many characters of one value are shown.
-pub const VALUE_MAX: usize = 100;
 
 /// The most combinations that are kept from undecided runs. With more, the settings are unlikely to be the cause.
 pub const UNDECIDED_MAX: usize = 5;
@@ -35,25 +28,6 @@ pub struct TriedSettings {
 }
 
 impl TriedSettings {
-    /// The values of a run whose scenario has `chosen` some of them. `None` if the server has no settings.
-    pub fn of_run(server: &DeclaredServer, chosen: &BTreeMap<String, String>) -> Option<Self> {
-        let mut settings = Self { overridden: server.overridden_settings.clone(), ..Self::default() };
-        let mut later = Values::new();
-        for (name, values) in server.settings.iter().rev() {
-            let value = chosen.get(name).or(values.first())?;
-            settings.declared.insert(name.clone(), values.iter().cloned().collect());
-            settings.tried.entry(name.clone()).or_default().insert(value.clone(), later.clone());
-            later.entry(name.clone()).or_default().insert(value.clone());
-        }
-        (!later.is_empty()).then_some(settings)
-    }
-
-    /// Notes that the only run so far is undecided. Its settings may be the cause, for example if they break a suite.
-    pub fn note_undecided(&mut self) {
-        let used = self.tried.iter().flat_map(|(name, values)| values.keys().map(|value| named(name, value)));
-        self.undecided.insert(printable(&listed(used), LIST_WIDTH));
-    }
-
     pub(super) fn add(&mut self, other: &Self) {
         add_values(&mut self.declared, &other.declared);
         self.overridden.extend(other.overridden.clone());
@@ -65,10 +39,6 @@ impl TriedSettings {
             }
         }
     }
-}
-
-pub fn named(name: &str, value: &str) -> String {
-    format!("{name}={}", printable(&Shell::Posix.word(value), VALUE_MAX))
 }
 
 fn add_values(sum: &mut Values, other: &Values) {

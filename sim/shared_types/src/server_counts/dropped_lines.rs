@@ -15,7 +15,7 @@ pub struct DroppedLines {
 }
 
 impl DroppedLines {
-    pub(crate) fn is_empty(&self) -> bool {
+    pub fn is_empty(&self) -> bool {
         *self == Self::default()
     }
 
@@ -27,7 +27,7 @@ impl DroppedLines {
         }
     }
 
-    pub(super) fn add(&mut self, other: &Self) {
+    pub fn add(&mut self, other: &Self) {
         self.runs = self.runs.saturating_add(other.runs);
         self.runs_with_errors = self.runs_with_errors.saturating_add(other.runs_with_errors);
         self.is_sample |= other.is_sample;

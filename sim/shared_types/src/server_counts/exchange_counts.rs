@@ -1,7 +1,7 @@
 //! Records the exchanges (requests and replies) between services: which ones a fault
 //! interrupted, and which work could not be compared with its fault-free effects.
 
-use super::not_judged::is_zero;
+use super::is_zero;
 use seaworthy_log_parsers::printable;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -49,7 +49,7 @@ pub struct ExchangeKind {
 }
 
 impl ExchangeCounts {
-    pub(crate) fn is_empty(&self) -> bool {
+    pub(super) fn is_empty(&self) -> bool {
         *self == Self::default()
     }
 

@@ -14,7 +14,7 @@ pub struct LateAnswerCounts {
 }
 
 impl LateAnswerCounts {
-    pub(crate) fn is_empty(&self) -> bool {
+    pub(super) fn is_empty(&self) -> bool {
         *self == Self::default()
     }
 

@@ -1,18 +1,9 @@
 //! Counts the assertions and marks that programs declare through an Antithesis SDK. Unlike the names in a system file,
 //! these only become known while the programs run.
 
-use super::not_judged::{Gap, is_zero};
-use crate::base::text::short_text::{first_items, grouped};
-use seaworthy_log_parsers::printable;
+use super::is_zero;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
-
-/// From this many runs on, a sweep is expected to reach every required assertion.
-const RUNS_TO_REACH_ALL: u64 = 100;
-
-/// How many characters of one assertion's name are shown, and roughly how many the whole list may take.
-const NAME_MAX: usize = 60;
-const NAMES_WIDTH: usize = 400;
 
 /// What programs declared through the SDKs, in one run or summed over several.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -57,7 +48,7 @@ pub struct HiddenFailure {
 }
 
 impl SdkUse {
-    pub(super) fn add(&mut self, other: &Self) {
+    pub fn add(&mut self, other: &Self) {
         self.languages.extend(other.languages.iter().cloned());
         self.required.extend(other.required.iter().cloned());
         for (name, runs) in &other.assertions {
@@ -80,35 +71,5 @@ impl SdkUse {
     /// The assertions that some run should have checked, and none has.
     pub fn unreached(&self) -> impl Iterator<Item = &String> {
         self.required.iter().filter(|name| self.assertions.get(*name) == Some(&0))
-    }
-
-    pub fn gaps(&self) -> impl Iterator<Item = Gap> {
-        self.gap_of_unreached().into_iter().chain(self.gap_of_unfinished())
-    }
-
-    /// Reports the unreached assertions, but only after a long sweep. An SDK declares every assertion in the code, and a
-    /// short sweep is unlikely to reach those on rare paths.
-    pub(super) fn unexercised(&self, runs: u64) -> Option<Gap> {
-        if RUNS_TO_REACH_ALL <= runs { self.gap_of_unreached() } else { None }
-    }
-
-    fn gap_of_unfinished(&self) -> Option<Gap> {
-        (0 < self.unfinished_runs).then(|| Gap {
-            what: format!(
-                "too many assertions were false to look past all of them in {} of the runs",
-                grouped(self.unfinished_runs)
-            ),
-            remedy: "Fix some of them, or disable them with --without assertion='MESSAGE'.".to_owned(),
-        })
-    }
-
-    fn gap_of_unreached(&self) -> Option<Gap> {
-        let names = Vec::from_iter(self.unreached().map(|name| printable(name, NAME_MAX)));
-        (!names.is_empty()).then(|| Gap {
-            what: format!("assertions never reached: {}", first_items(&names, NAMES_WIDTH, "--format json")),
-            remedy:
-                "Make more runs, or disable those that cannot be reached with --without assertion='MESSAGE'."
-                    .to_owned(),
-        })
     }
 }

@@ -1,20 +1,11 @@
-//! Counts how often a system's test commands started and passed, and reports the ones that never reached a verdict.
+//! Counts how often a system's test commands started and passed.
 
-use super::Extent;
-use super::not_judged::Gap;
 use super::suite_counts::SuiteCounts;
-use crate::base::control_runs::served_requests::Tries;
-use crate::base::text::short_text::first_items;
-use seaworthy_log_parsers::printable;
-use seaworthy_shared_types::{SUITE, TestKind};
+use crate::{Gap, SUITE, Tries};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// How many characters of one command's name are shown, and roughly how many all the names in one gap may take.
-const NAME_MAX: usize = 100;
-const NAMES_WIDTH: usize = 400;
-
-const NEEDS_DRIVER: &str = "An `eventually_` or `finally_` command needs a driver in its template, and `finally_` also waits for all other commands to exit.";
+pub const NEEDS_DRIVER: &str = "An `eventually_` or `finally_` command needs a driver in its template, and `finally_` also waits for all other commands to exit.";
 
 /// The counts of one run, or their sum over several runs.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -87,22 +78,8 @@ impl TestCounts {
         self.are_on_all_nodes |= other.are_on_all_nodes;
     }
 
-    /// Explains why the commands tested nothing at all. Otherwise, lists the commands that a search left without a verdict.
-    pub(super) fn unexercised(&self, extent: Extent) -> Vec<Gap> {
-        match (self.gap_of_all_commands(), extent) {
-            (Some(gap), _) => vec![gap],
-            (None, Extent::Selection) => Vec::new(),
-            (None, Extent::Search { .. }) => {
-                let needs_verdict = |name: &str| !self.failed_or_ignored.contains(name);
-                // A driver does its job even if it runs until it is killed.
-                let is_check =
-                    |name: &str| needs_verdict(name) && !TestKind::of(name).is_some_and(TestKind::is_driver);
-                self.never_passed(is_check).into_iter().chain(self.never_started(needs_verdict)).collect()
-            }
-        }
-    }
-
-    fn gap_of_all_commands(&self) -> Option<Gap> {
+    /// Explains why the commands tested nothing at all.
+    pub fn gap_of_all_commands(&self) -> Option<Gap> {
         const SEE_TRACE: &str = "Replay a run with --trace to see what it waits for.";
         let is_unstarted = |name: &String| self.commands.get(name).is_some_and(|tries| tries.tried == 0);
         if self.commands.is_empty() {
@@ -127,48 +104,12 @@ impl TestCounts {
         }
     }
 
-    pub fn never_passed(&self, is_wanted: impl Fn(&str) -> bool) -> Option<Gap> {
-        let all = self
-            .commands
-            .iter()
-            .filter(|(name, tries)| 0 < tries.tried && tries.succeeded == 0 && is_wanted(name));
-        Some(Gap::new(
-            format!("{} never exited with 0", names(all.map(|(name, _)| name))?),
-            "A killed command gives no verdict. Replay a run with --trace to see its output.",
-        ))
-    }
-
-    pub fn never_started(&self, is_wanted: impl Fn(&str) -> bool) -> Option<Gap> {
-        let all = self.commands.iter().filter(|(name, tries)| tries.tried == 0 && is_wanted(name));
-        Some(Gap::new(
-            format!("{} never started", names(all.map(|(name, _)| name))?),
-            &format!("Each run starts only some of the commands, so try more runs. {NEEDS_DRIVER}"),
-        ))
-    }
-
     /// Why a suite that has passed has tested nothing.
     pub fn gaps_of_empty_passes(&self) -> impl Iterator<Item = Gap> {
         self.suite.gaps_of_empty_passes()
-    }
-
-    /// The gaps that come from the test folders themselves, which more runs can't close.
-    pub fn gaps_of_folders(&self) -> impl Iterator<Item = Gap> {
-        let spared = self.are_on_all_nodes.then(|| Gap {
-            what: "no node is ever killed".into(),
-            remedy:
-                "Every node runs test commands. Keep them in one role, and set `tests = \"\"` in the others."
-                    .into(),
-        });
-        spared.into_iter()
     }
 }
 
 fn is_unused(tries: &Tries) -> bool {
     tries.tried == 0
-}
-
-/// Lists the first of these names in backticks. Returns `None` if there are none.
-pub fn names<'a>(all: impl Iterator<Item = &'a String>) -> Option<String> {
-    let names = Vec::from_iter(all.map(|name| format!("`{}`", printable(name, NAME_MAX))));
-    (!names.is_empty()).then(|| first_items(&names, NAMES_WIDTH, ""))
 }
