@@ -6,7 +6,7 @@
 //! fails in the same way, and [`output`] explains and saves it. [`guided`] is another search, which a fuzzer steers.
 //!
 //! State machines and servers need different generators, shrinkers and explanations. This crate has those for state machines,
-//! and `seaworthy_server_search` replaces them for servers through a [`SearchStrategy`](strategy::SearchStrategy).
+//! and `seaworthy_server_search` replaces them for servers with its [`StrategyParts`](strategy_parts::StrategyParts).
 //!
 //! This crate's interface changes with every version, so depend on `seaworthy-sim` instead.
 
@@ -27,6 +27,7 @@ pub mod protocol_coverage;
 pub mod moved_times;
 pub mod sweep;
 pub mod shrink;
+pub mod strategy_parts;
 pub mod injected_bug_search;
 pub mod guided;
 pub mod linked;

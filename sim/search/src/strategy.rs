@@ -7,33 +7,28 @@ use seaworthy_engine::engine::trace::Recording;
 use std::any::Any;
 use std::sync::Arc;
 
-/// The parts of the search that a kind of system replaces. Each module defines the type of its own part and looks it up here, so
-/// no module has to import those that build on it. Without a replacement, a module does what suits a state machine.
+/// How a kind of system is searched: as a state machine, or with all the [`StrategyParts`](crate::strategy_parts::StrategyParts)
+/// replaced.
 ///
-/// | part | what it does |
-/// |---|---|
-/// | [`Executor`](crate::simulator::Executor) | makes a run, and any further ones that its verdict needs |
-/// | [`ScenarioWriter`](crate::generators::ScenarioWriter) | makes the moves of each generator, and sets its share of the mix |
-/// | [`Explainer`](crate::output::explanation::Explainer) | selects the steps that led to a failure |
-/// | [`Controls`](crate::sweep::Controls) | repeats a failure to learn what it depends on |
-/// | [`Shrinker`](crate::shrink::Shrinker) | makes a failing run smaller |
-///
-/// `seaworthy_server_search` replaces all five for servers.
+/// A system's description and its recordings carry the strategy, and the parts take them as arguments. Naming the parts' types here
+/// would close that circle of imports, so each module looks up its own part by type.
 #[derive(Clone, Copy)]
-pub struct SearchStrategy(&'static [&'static (dyn Any + Sync)]);
+pub struct SearchStrategy(Option<ErasedParts>);
+
+type ErasedParts = [&'static (dyn Any + Sync); 5];
 
 impl SearchStrategy {
     /// The strategy for systems whose nodes take one input at a time, whether they are written in Rust or run in another process.
-    pub const STATE_MACHINES: Self = Self(&[]);
+    pub const STATE_MACHINES: Self = Self(None);
 
-    /// `parts` has at most one value of each type in the table above.
-    pub const fn replacing(parts: &'static [&'static (dyn Any + Sync)]) -> Self {
-        Self(parts)
+    pub(crate) const fn replacing(parts: ErasedParts) -> Self {
+        Self(Some(parts))
     }
 
-    /// Returns the part of type `T`, if this strategy replaces it.
+    /// Returns the part of type `T`, or `None` for a state machine.
     pub(crate) fn part<T: Any>(self) -> Option<&'static T> {
-        self.0.iter().find_map(|&part| (part as &dyn Any).downcast_ref())
+        let part = self.0?.into_iter().find_map(|part| (part as &dyn Any).downcast_ref());
+        Some(part.expect("`StrategyParts` has a field for each part"))
     }
 
     /// Stores the strategy in a recording, so that the run can be explained and saved without its system.
@@ -57,9 +52,9 @@ mod tests {
         let mut recording = Recording::default();
         assert_eq!(SearchStrategy::of_recording(&recording).part::<u8>(), None);
 
-        SearchStrategy::replacing(&[&true, &7_u8]).attach_to(&mut recording);
+        SearchStrategy::replacing([&true, &7_u8, &'a', &1_i8, &()]).attach_to(&mut recording);
         let strategy = SearchStrategy::of_recording(&recording);
         assert_eq!(strategy.part::<u8>(), Some(&7));
-        assert_eq!(strategy.part::<u16>(), None);
+        assert_eq!(strategy.part::<char>(), Some(&'a'));
     }
 }

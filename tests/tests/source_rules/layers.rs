@@ -42,12 +42,13 @@ const LAYERS: [(&str, &[&str]); 12] = [
 const EXPORTS: [&str; 2] = ["api", "internal"];
 
 /// The modules that make up the layer `search`. The rule against circles orders them.
-const SEARCH: [&str; 9] = [
+const SEARCH: [&str; 10] = [
     "generators",
     "protocol_coverage",
     "moved_times",
     "sweep",
     "shrink",
+    "strategy_parts",
     "injected_bug_search",
     "guided",
     "linked",
