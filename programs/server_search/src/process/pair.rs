@@ -244,7 +244,8 @@ mod tests {
 
     #[test]
     fn programs_that_cannot_be_one_cluster_are_refused_with_the_reason() {
-        let (raft, store) = (r#""cluster_sizes":[3]"#, r#""guarantee":"linearizability""#);
+        let raft = r#""cluster_sizes":[3]"#;
+        let store = r#""guarantee":"linearizability""#;
         for (old, new, reason) in [
             (raft, store, r#"`guarantee` is null in the old program, and "linearizability" in the new one"#),
             (store, &format!(r#"{store},"server":{{}}"#), "only the new program is a server"),

@@ -203,7 +203,8 @@ mod tests {
             [(5_000_000, 40_000_000), (1_000, 1_000_000_000), (3, 5_000_000), (100_000_000, 110_000_000)]
         {
             let draws = draws(Distribution::LogNormal { median: Span(median), p99: Span(p99) });
-            let (half, hundredth) = (draws[50_000], draws[99_000]);
+            let half = draws[50_000];
+            let hundredth = draws[99_000];
             assert!(close(half, median) || half.abs_diff(median) <= 1, "median {half} of {median}");
             // Of 100,000 draws the 99th percentile itself scatters, the more the wider the distribution is.
             let ratio = (p99 / median).ilog2() as u64;

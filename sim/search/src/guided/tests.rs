@@ -21,10 +21,12 @@ fn search(injected: Option<&str>, starts_calm: bool) -> GuidedSearch {
 
 /// Does what libFuzzer does, with marks as the only coverage. Returns the inputs that reached new ones, and the first failure.
 fn fuzz(search: &mut GuidedSearch, runs: u64) -> (Vec<Vec<u8>>, Option<(FuzzInput, RunReport)>) {
-    let (mut corpus, mut reached) = (Vec::new(), vec![false; OTHER_GOALS]);
+    let mut corpus = Vec::new();
+    let mut reached = vec![false; OTHER_GOALS];
     for seed in 0..runs {
         let bytes = search.next_input(4_096, seed).expect("an input fits").to_vec();
-        let (input, mut is_new) = (search.decode(&bytes).unwrap(), false);
+        let input = search.decode(&bytes).unwrap();
+        let mut is_new = false;
         let decoded = FuzzInput::decode("input", &bytes, search.simulator.system()).unwrap();
         assert_eq!(*input, decoded, "the bytes stand for the run that was made");
         let report = search.run(&input, &mut |mark| is_new |= !std::mem::replace(&mut reached[mark], true));
@@ -42,7 +44,8 @@ fn records(scenario: &Scenario, seed: u64) -> Vec<(Time, Record)> {
 
 /// The last step in the first half of the time with faults, and its time.
 fn start(scenario: &Scenario, seed: u64) -> (Parent, Time) {
-    let (records, middle) = (records(scenario, seed), Time(scenario.duration.0 / 2));
+    let records = records(scenario, seed);
+    let middle = Time(scenario.duration.0 / 2);
     let at = records.iter().map(|(at, _)| *at).rfind(|at| *at <= middle).unwrap();
     let summary = SummaryReader::new(&records, scenario.cluster.servers()).summary_at(at, None);
     (Parent::new(scenario.clone(), summary), at)
@@ -51,7 +54,9 @@ fn start(scenario: &Scenario, seed: u64) -> (Parent, Time) {
 #[test]
 fn a_mutant_has_the_run_of_its_parent_until_the_change_and_mostly_another_one_after_it() {
     let system = SystemDescription::default();
-    let (mut mutants, mut different, mut kept) = ([0; CHANGES.len()], 0, 0);
+    let mut mutants = [0; CHANGES.len()];
+    let mut different = 0;
+    let mut kept = 0;
     let parents = Mix::random(&system).into_scenarios(0..1).step_by(3);
     for (number, (parent, seed)) in
         (0..).zip(parents.filter(|(parent, _)| parent.duration < Span::seconds(3)))
@@ -61,7 +66,8 @@ fn a_mutant_has_the_run_of_its_parent_until_the_change_and_mostly_another_one_af
             let Some(scenario) = start.mutant(change, &system, number) else { continue };
             let of_mutant = records(&scenario, seed);
             let until = |records: &[(Time, Record)]| records.partition_point(|(at, _)| *at < differs_from);
-            let (one, other) = (&of_parent[..until(&of_parent)], &of_mutant[..until(&of_mutant)]);
+            let one = &of_parent[..until(&of_parent)];
+            let other = &of_mutant[..until(&of_mutant)];
             assert!(one == other, "{change:?}: {parent} differs before {differs_from:?} from\n{scenario}");
             (*count, different, kept) =
                 (*count + 1, different + usize::from(of_parent != of_mutant), kept + one.len());

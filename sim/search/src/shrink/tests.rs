@@ -29,8 +29,10 @@ fn shrunk(
     bug: fn(&Scenario) -> Option<&'static str>,
     change: fn(&Scenario, &mut RunReport),
 ) -> (ShrunkScenario, Runs) {
-    let (raft, runs) = (Simulator::default(), Arc::new(Mutex::new(Runs::new())));
-    let (mut system, noted) = (raft.system().clone(), Arc::clone(&runs));
+    let raft = Simulator::default();
+    let runs = Arc::new(Mutex::new(Runs::new()));
+    let mut system = raft.system().clone();
+    let noted = Arc::clone(&runs);
     system.declaration.is_linked = false;
     let simulator = Simulator::new(system, move |scenario, random, settings| {
         let with_bug =
@@ -43,7 +45,8 @@ fn shrunk(
         (report, recording)
     });
     let scenario = parse("a.json", &format!(r#"{{"name": "a", "claim": "It holds.", {fields}}}"#)).unwrap();
-    let (simulator, jobs) = (&simulator, NonZeroUsize::MIN);
+    let simulator = &simulator;
+    let jobs = NonZeroUsize::MIN;
     let seed = (0..50).find(|seed| simulator.run(&scenario, *seed).violation.is_some()).unwrap();
     runs.lock().unwrap().clear();
     let options = Options { simulator, jobs, candidates: 20_000, stop: &|| false, progress: &|_| {} };

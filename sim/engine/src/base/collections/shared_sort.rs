@@ -66,7 +66,8 @@ mod tests {
     proptest! {
         #[test]
         fn the_order_is_that_of_the_standard_library(pairs in prop::collection::vec((0..5_u8, any::<u8>()), 0..60)) {
-            let (mut ours, mut theirs) = (pairs.clone(), pairs);
+            let mut ours = pairs.clone();
+            let mut theirs = pairs;
             ours.sort_shared_by_key(|pair| pair.0);
             theirs.sort_by_key(|pair| pair.0);
             prop_assert_eq!(&ours, &theirs);

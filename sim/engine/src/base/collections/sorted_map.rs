@@ -255,7 +255,9 @@ mod tests {
 
     #[test]
     fn it_behaves_like_a_b_tree() {
-        let (mut map, mut tree, mut random) = (SortedMap::new(), BTreeMap::new(), Randomness::seeded(1));
+        let mut map = SortedMap::new();
+        let mut tree = BTreeMap::new();
+        let mut random = Randomness::seeded(1);
         for value in 0..2_000_u64 {
             let key = random.below(Stream::Swarm, 30);
             match random.below(Stream::Swarm, 4) {

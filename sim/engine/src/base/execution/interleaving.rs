@@ -138,7 +138,8 @@ mod coroutines {
 
         /// What three tasks after a first one have noted, in order.
         fn notes(task: impl Fn(&dyn Fn(&str)) + Sync) -> String {
-            let (numbers, notes) = (Mutex::new(0..4), Mutex::new(Vec::new()));
+            let numbers = Mutex::new(0..4);
+            let notes = Mutex::new(Vec::new());
             run_tasks(&|_| numbers.lock().unwrap().next(), &|number| {
                 if request() {
                     task(&|note| notes.lock().unwrap().push(format!("{number}{note}")));

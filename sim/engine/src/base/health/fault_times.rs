@@ -141,7 +141,8 @@ mod tests {
 
     /// The reason in a run of 1,000 ns, in which a node is down at these times, and the last attempt is made at `last_at`.
     fn reason(outages: &[(u64, u64)], last_at: u64) -> Excuse {
-        let (mut times, mut attempts) = (FaultTimes::new(Span(10)), Attempts::default());
+        let mut times = FaultTimes::new(Span(10));
+        let mut attempts = Attempts::default();
         for (from, to) in outages {
             times.on_change(Time(*from), &Grades::healthy().with_host(2, HostGrade::Stopped));
             times.on_change(Time(*to), &Grades::healthy());

@@ -73,7 +73,8 @@ mod tests {
 
     #[test]
     fn a_custom_property_may_have_the_name_of_a_built_in_one() {
-        let (custom, written) = (Property::custom("catch_up"), json!({"custom": "catch_up"}));
+        let custom = Property::custom("catch_up");
+        let written = json!({"custom": "catch_up"});
         assert_ne!(custom, Property::CATCH_UP);
         assert_eq!(custom.custom_name(), Some("catch_up"));
         assert_eq!(to_value(custom).unwrap(), written);

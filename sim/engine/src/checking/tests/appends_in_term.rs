@@ -36,7 +36,8 @@ fn with_host(cluster: ScriptedCluster, grade: HostGrade) -> ScriptedCluster {
 fn send(cluster: &mut ScriptedCluster, at: u64, count: u32) {
     cluster.now = Time(at);
     cluster.step(1);
-    let (from, to) = (NodeId::new(1), NodeId::new(3));
+    let from = NodeId::new(1);
+    let to = NodeId::new(3);
     let entries = CarriedEntries { previous: LogIndex::ZERO, count };
     cluster.observe(&Observation::Released { from, to, term: Term(1), promise: Promise::Lead, entries });
 }

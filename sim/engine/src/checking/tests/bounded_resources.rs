@@ -75,7 +75,8 @@ fn a_node_that_underreports_its_usage_is_found() {
         cluster.elect(1, &[2]);
         cluster.propose(1);
         let node = cluster.node(1);
-        (node.underreports_usage, node.usage) = (true, usage);
+        node.underreports_usage = true;
+        node.usage = usage;
         cluster.step(1);
         cluster
     };

@@ -9,7 +9,9 @@ fn highest_memory(rounds: u64, compacts: bool) -> usize {
     let mut cluster = ScriptedCluster::new(3);
     let mut most = 0;
     for round in 0..rounds {
-        let (leader, second, third) = (1 + round % 3, 1 + (round + 1) % 3, 1 + (round + 2) % 3);
+        let leader = 1 + round % 3;
+        let second = 1 + (round + 1) % 3;
+        let third = 1 + (round + 2) % 3;
         let term = (1..=3).map(|node| cluster.term(node)).max().unwrap();
         if cluster.term(leader) < term {
             cluster.adopt(leader, term, None);
@@ -41,7 +43,8 @@ fn highest_memory(rounds: u64, compacts: bool) -> usize {
 #[test]
 fn memory_is_bounded_by_what_the_logs_hold() {
     let rounds = plain_or_gate(180, 600);
-    let (short, long) = (highest_memory(60, true), highest_memory(rounds, true));
+    let short = highest_memory(60, true);
+    let long = highest_memory(rounds, true);
     assert!(long <= short + short / 2, "{short} after 60 rounds, {long} after {rounds}");
     assert!(long < highest_memory(100, false), "logs that are not compacted need more");
 }

@@ -79,7 +79,8 @@ fn a_disk_that_replaces_a_vote_within_a_term_is_found() {
 
 /// n3 votes for n1 in term 1, and then stores these terms and votes. If it `sends`, it grants its vote after the first one.
 fn storing_after_a_vote(states: &[(u64, Option<u64>)], sends: bool) -> ScriptedCluster {
-    let (mut cluster, node) = (ScriptedCluster::new(3), NodeId::new(3));
+    let mut cluster = ScriptedCluster::new(3);
+    let node = NodeId::new(3);
     cluster.adopt(3, 1, Some(1));
     cluster.sync(3);
     cluster.send_vote(3, 1);

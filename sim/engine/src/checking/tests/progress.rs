@@ -251,7 +251,9 @@ fn a_property_counts_as_judged_once_a_standstill_would_have_been_reported() {
 fn searches(entries: u64, is_elected_again: bool) -> Option<&'static str> {
     let mut cluster = led(cluster(SETTINGS, healthy()));
     let offer = |cluster: &mut ScriptedCluster, previous| {
-        let (from, to, term) = (NodeId::new(1), NodeId::new(3), cluster.last(1).term);
+        let from = NodeId::new(1);
+        let to = NodeId::new(3);
+        let term = cluster.last(1).term;
         let entries = CarriedEntries { previous: LogIndex(previous), count: 0 };
         cluster.observe(&Observation::Released { from, to, term, promise: Promise::Lead, entries });
     };

@@ -191,7 +191,8 @@ impl RandomizedRaft {
         } else {
             1 + self.below(self.count)
         };
-        let (up, leads) = (self.cluster.node(node).up, self.cluster.node(node).leads());
+        let up = self.cluster.node(node).up;
+        let leads = self.cluster.node(node).leads();
         match self.below(1000) {
             0..500 if !self.network.is_empty() => self.deliver(),
             500..750 if up && !self.cluster.node(node).queue.is_empty() => self.sync_one(node),
@@ -290,9 +291,13 @@ impl RandomizedRaft {
         self.cluster.boot_with(node, |it| {
             let applied = &before.log[..usize::try_from(before.applied).unwrap()];
             if is_durable && it.applied < before.applied && it.log.starts_with(applied) {
-                (it.applied, it.state) = (before.applied, before.state);
+                it.applied = before.applied;
+                it.state = before.state;
             } else if loads_later {
-                (it.unloaded, it.commit, it.applied, it.state) = (it.snapshot.clone(), 0, 0, 0);
+                it.unloaded = it.snapshot.clone();
+                it.commit = 0;
+                it.applied = 0;
+                it.state = 0;
             } else if commit_lags {
                 it.commit = 0;
             }
@@ -329,7 +334,8 @@ impl RandomizedRaft {
     fn campaign(&mut self, node: u64) {
         self.cluster.campaign(node);
         self.votes[Self::position(node)] = BTreeSet::from([node]);
-        let (term, last) = (self.cluster.term(node), self.cluster.last(node));
+        let term = self.cluster.term(node);
+        let last = self.cluster.last(node);
         for to in (1..=self.count).filter(|to| *to != node) {
             // Even an early request names only a durable log.
             let is_early = self.is(Variant::EarlyVoteRequests)
@@ -403,7 +409,8 @@ impl RandomizedRaft {
 
     fn on_request_vote(&mut self, message: &Message, last: EntryId) {
         let me = message.to;
-        let (term, candidate) = (self.cluster.term(me), NodeId::new(message.from));
+        let term = self.cluster.term(me);
+        let candidate = NodeId::new(message.from);
         let vote = self.cluster.node(me).hard_state.vote;
         let newer = message.term > term;
         let free = newer || message.term == term && vote.is_none_or(|vote| vote == candidate);
@@ -490,7 +497,8 @@ impl RandomizedRaft {
     }
 
     fn on_install(&mut self, message: &Message, mut snapshot: Snapshot) {
-        let (me, last) = (message.to, snapshot.last);
+        let me = message.to;
+        let last = snapshot.last;
         self.cluster.node(me).role = Role::Follower;
         self.cluster.node(me).leader = Some(NodeId::new(message.from));
         let skips_held = !self.is(Variant::LoadsOverHeldEntries);
@@ -569,7 +577,8 @@ impl RandomizedRaft {
 fn a_correct_raft_commits_entries_without_violations() {
     let alone = VARIANTS.chunks(1).map(|variant| (variant, 50));
     for (variants, seeds) in alone.chain([(&[][..], 500), (VARIANTS, 200), (CHANGES, 200)]) {
-        let (mut committed, seeds) = (0, plain_or_gate(seeds / 5, seeds));
+        let mut committed = 0;
+        let seeds = plain_or_gate(seeds / 5, seeds);
         for seed in 0..seeds {
             let (found, commit, _) = run(seed, variants, None);
             assert_eq!(found, None, "{variants:?}, seed {seed}");

@@ -37,7 +37,9 @@ impl Cluster {
 
     fn ask(&mut self, client: u32, sequence: u64) {
         self.now += 1;
-        let (at, token, id) = (Time(self.now), Token(self.now), (SessionId(1), sequence));
+        let at = Time(self.now);
+        let token = Token(self.now);
+        let id = (SessionId(1), sequence);
         self.checker.on_request(ClientRequest {
             step: 0,
             at,

@@ -285,7 +285,8 @@ impl ScriptedCluster {
 
     /// `follower` appends the entries of `leader` up to `end` that it lacks, and replaces conflicting ones.
     pub(super) fn replicate(&mut self, leader: u64, follower: u64, end: u64) {
-        let (term, log) = (self.term(leader), self.node(leader).log.clone());
+        let term = self.term(leader);
+        let log = self.node(leader).log.clone();
         if self.term(follower) < term {
             self.adopt(follower, term, None);
         }
@@ -370,7 +371,8 @@ impl ScriptedCluster {
     /// The write says that it removes the log only up to `compacted`, if that is given.
     pub(super) fn take_snapshot_trimming(&mut self, node: u64, compacted: Option<LogIndex>) {
         let applied = usize::try_from(self.node(node).applied).unwrap();
-        let (log, state) = (self.node(node).log[..applied].to_vec(), self.node(node).state);
+        let log = self.node(node).log[..applied].to_vec();
+        let state = self.node(node).state;
         let last = log.last().map_or(EntryId::ZERO, |entry| entry.id);
         let membership = self.membership(node, last.index.0);
         self.write_snapshot(node, Snapshot { last, membership, state }, log, compacted);
@@ -379,7 +381,8 @@ impl ScriptedCluster {
 
     /// `node` installs the latest snapshot of `from`.
     pub(super) fn install(&mut self, from: u64, node: u64) {
-        let (term, snapshot) = (self.term(from), self.node(from).snapshot.clone().expect("it has one"));
+        let term = self.term(from);
+        let snapshot = self.node(from).snapshot.clone().expect("it has one");
         if self.term(node) < term {
             self.adopt(node, term, None);
         }
@@ -394,7 +397,9 @@ impl ScriptedCluster {
         let log = self.node(from).log[..usize::try_from(index).unwrap()].to_vec();
         let it = self.node(node);
         it.log.clone_from(&log);
-        (it.commit, it.applied, it.state) = (index, index, snapshot.state);
+        it.commit = index;
+        it.applied = index;
+        it.state = snapshot.state;
         it.snapshot = Some(snapshot.clone());
         self.write_snapshot(node, snapshot, log, None);
         self.step(node);
@@ -415,7 +420,8 @@ impl ScriptedCluster {
     pub(super) fn load_snapshot(&mut self, node: u64) {
         let it = self.node(node);
         if let Some(snapshot) = it.unloaded.take().filter(|snapshot| it.applied < snapshot.last.index.0) {
-            (it.applied, it.state) = (snapshot.last.index.0, snapshot.state);
+            it.applied = snapshot.last.index.0;
+            it.state = snapshot.state;
         }
     }
 
@@ -606,7 +612,8 @@ impl ScriptedCluster {
     }
 
     fn release_with(&mut self, from: u64, to: u64, term: u64, promise: Promise, entries: CarriedEntries) {
-        let (from, to) = (NodeId::new(from), NodeId::new(to));
+        let from = NodeId::new(from);
+        let to = NodeId::new(to);
         self.observe(&Observation::Released { from, to, term: Term(term), promise, entries });
     }
 
@@ -638,7 +645,8 @@ impl ScriptedCluster {
 
     /// A leader appends a request with this payload, which may have been used before.
     pub(super) fn append_payload(&mut self, node: u64, payload: u64) {
-        let (term, index) = (self.term(node), self.last(node).index.0 + 1);
+        let term = self.term(node);
+        let index = self.last(node).index.0 + 1;
         self.append(node, &[EntryFact { id: EntryId::new(term, index), payload, bytes: ENTRY }]);
         self.step(node);
     }
@@ -646,7 +654,8 @@ impl ScriptedCluster {
     /// A leader appends a new entry, without a step.
     pub(super) fn append_new(&mut self, node: u64) {
         self.payloads += 1;
-        let (term, index) = (self.term(node), self.last(node).index.0 + 1);
+        let term = self.term(node);
+        let index = self.last(node).index.0 + 1;
         let payload = self.payloads;
         self.append(node, &[EntryFact { id: EntryId::new(term, index), payload, bytes: ENTRY }]);
     }

@@ -31,7 +31,9 @@ impl Clients {
     }
 
     fn ask(&mut self, command: &str, mode: ReadMode, answer: Answer) {
-        let (operation, client, at) = (OperationId(self.asked), ClientId(1), Time::ZERO);
+        let operation = OperationId(self.asked);
+        let client = ClientId(1);
+        let at = Time::ZERO;
         let command = Command::parse(command).expect("it is a command");
         self.asked += 1;
         self.observe(&HistoryEvent::Invoked { operation, client, command, mode, at });

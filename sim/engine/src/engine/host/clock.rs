@@ -83,7 +83,8 @@ mod tests {
             steps in prop::collection::vec((0u64..1_000_000, prop::option::of(0u64..DAY)), 1..50),
         ) {
             let mut clock = Clock::new(Span::ZERO, drift);
-            let (mut time, mut shown) = (Time::ZERO, Instant(0));
+            let mut time = Time::ZERO;
+            let mut shown = Instant(0);
             for (passed, jump) in steps {
                 time = time + Span(passed);
                 if let Some(by) = jump {

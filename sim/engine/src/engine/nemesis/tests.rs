@@ -193,7 +193,9 @@ fn a_nemesis_ends_every_fault_that_it_begins() {
                 assert!(nodes < 3, "{fault:?} never begins on {nodes} nodes");
                 continue;
             };
-            let (mut count, mut actions, mut kinds) = (0, Vec::new(), BTreeSet::new());
+            let mut count = 0;
+            let mut actions = Vec::new();
+            let mut kinds = BTreeSet::new();
             let stages = if matches!(fault, Fault::RivalCampaign | Fault::KillAt) { 2 } else { 1 };
             let mut stage = 0;
             for turn in 0..200 {

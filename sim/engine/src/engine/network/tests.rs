@@ -49,7 +49,8 @@ fn later_messages_wait_for_a_held_one_only_if_the_system_assumes_ordered_links()
 #[test]
 fn a_nemesis_ends_only_its_own_cuts_and_the_timeline_ends_all() {
     let (_, mut network) = network("");
-    let (first, second) = (Owner::Nemesis(0), Owner::Nemesis(1));
+    let first = Owner::Nemesis(0);
+    let second = Owner::Nemesis(1);
     assert!(network.cut(first, n(1), n(2)));
     assert!(!network.cut(first, n(1), n(2)), "cut already");
     assert!(network.cut(second, n(1), n(2)));

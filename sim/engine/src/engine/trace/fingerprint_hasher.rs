@@ -65,7 +65,8 @@ mod tests {
             let mut other = words.clone();
             other[place.index(words.len())] ^= 1u64 << bit;
             // Two more words, so that a change in the last one spreads, too.
-            let (mut words, mut longer) = (words, other);
+            let mut words = words;
+            let mut longer = other;
             words.extend([0, 0]);
             longer.extend([0, 0]);
             let changed = (of(&words) ^ of(&longer)).count_ones();

@@ -165,7 +165,8 @@ mod tests {
             ("Raft(InstallSnapshotChunkResponse(1))", "Raft(InstallSnapshotChunkResponse)"),
             ("Raft(None)", "Raft"),
         ];
-        let (outer, written) = (kind("Raft"), Cell::new(0));
+        let outer = kind("Raft");
+        let written = Cell::new(0);
         for (first, _) in messages {
             let mut kinds = InnerKinds::for_named(vec![kind("Raft(Append)")]);
             kinds.whole_kind(outer, &message(first, &written));

@@ -368,7 +368,8 @@ mod tests {
     #[test]
     fn names_go_before_any_number() {
         let position = |index| format!("LogPosition {{ term: Term(3), index: LogIndex({index}) }}");
-        let (previous, last) = (position(41), position(42));
+        let previous = position(41);
+        let last = position(42);
         let text = format!(
             "Raft(Call {{ from: Some(NodeId(1)), prev_position: {previous}, outcome: Rejected({last}) }})"
         );

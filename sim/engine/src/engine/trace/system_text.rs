@@ -102,7 +102,8 @@ mod tests {
 
     #[test]
     fn a_long_value_is_read_once() {
-        let (mut values, place) = (Values::default(), Place::Write(NodeId::new(1)));
+        let mut values = Values::default();
+        let place = Place::Write(NodeId::new(1));
         let log = |length| format!("{{\"log\":[{}]}}", "{\"key\":\"a\",\"value\":[1,2]},".repeat(length));
         values.shorten(place, &log(500));
         assert_eq!(work_of(|| _ = values.shorten(place, &log(510))), 1);

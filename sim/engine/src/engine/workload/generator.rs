@@ -523,7 +523,9 @@ mod tests {
     #[test]
     fn most_values_are_unique_and_many_compare_and_set_guesses_are_right() {
         let mut values = BTreeSet::new();
-        let (mut common, mut guessed, mut swaps) = (0, 0, 0);
+        let mut common = 0;
+        let mut guessed = 0;
+        let mut swaps = 0;
         for (command, _) in commands(&mut generator(1), 5_000, false) {
             match command {
                 Command::Set { value, .. } if COMMON.iter().any(|text| *value == *text.as_bytes()) => {

@@ -270,7 +270,8 @@ fn an_unreliable_cluster_gives_a_well_formed_history_and_unique_numbers() {
 fn all_keys_retire_except_those_of_the_timeline() {
     let workload = Workload { keys: 3, clients: 5, ..Workload::default() };
     let mut scenario = scenario(3, Some(workload));
-    let (client, command) = (9, "GET k1.0".to_owned());
+    let client = 9;
+    let command = "GET k1.0".to_owned();
     let action = Action::Invoke { client, command, node: None, stay: false, read: None };
     scenario.timeline = vec![TimelineEvent { at: Span::ZERO, action }];
     let mut cluster = Cluster::new(&scenario, 1, unreliable_cluster);

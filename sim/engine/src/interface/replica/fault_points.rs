@@ -199,7 +199,8 @@ mod tests {
         let mut points = with(Trigger { node: Some(2), times: Time(5)..Time(9), nth: Some(2), ..always() });
         let questions = [("a", 2, 4), ("a", 2, 5), ("b", 2, 6), ("a", 1, 6), ("a", 2, 7), ("a", 2, 8)];
         let answers = questions.map(|(name, node, now)| {
-            (points.node, points.now) = (NodeId::new(node), Time(now));
+            points.node = NodeId::new(node);
+            points.now = Time(now);
             points.ask(name).map(|firing| firing.nth)
         });
         assert_eq!(answers, [None, None, None, None, Some(3), None]);

@@ -450,7 +450,8 @@ mod tests {
 
     #[test]
     fn with_all_reads_passed_on_only_the_library_ends_a_read() {
-        let (mut service, mut replies) = (service().passing_all_reads(), Vec::new());
+        let mut service = service().passing_all_reads();
+        let mut replies = Vec::new();
         let [refused, confirmed] = [(); 2].map(|()| read(&mut service, true).unwrap());
         let much_later = Instant(0) + 100 * service.settings.election_timeout_max;
         service.fail_waiting_writes(None, &mut replies);

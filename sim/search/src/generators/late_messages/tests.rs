@@ -76,7 +76,8 @@ fn the_kind_whose_turn_it_is_usually_arrives_late() {
         })
     };
     // A run may happen to cut the link, or to delay all kinds on it.
-    let (late, all) = ((0..pairs(&system)).filter(is_late).count() as u64, pairs(&system));
+    let late = (0..pairs(&system)).filter(is_late).count() as u64;
+    let all = pairs(&system);
     assert!(all * 3 < late * 4, "{late} of {all}");
 }
 

@@ -126,7 +126,8 @@ fn leases_are_drawn_only_where_clocks_keep_to_their_bound() {
         assert!(nemesis.iter().all(|nemesis| nemesis.fault != Fault::JumpClock), "seed {seed}");
         // Clocks that are not drawn, as those of spares, are right.
         let rates = || clocks.iter().map(|clock| 1_000_000 + clock.drift_ppm).chain([1_000_000]);
-        let (slowest, fastest) = (rates().min().unwrap(), rates().max().unwrap());
+        let slowest = rates().min().unwrap();
+        let fastest = rates().max().unwrap();
         let apart = (fastest - slowest) * 1_000_000;
         assert!(apart <= slowest * i64::from(bound.get()), "seed {seed}: {slowest} and {fastest}");
         with_clocks_that_err += u64::from(slowest < fastest);
@@ -209,7 +210,8 @@ fn a_seed_always_gives_the_same_scenario() {
 
 /// Checks that the runs of small scenarios are short, and that each of these faults has an effect in some.
 fn assert_short_and_effective(generate: fn(u64) -> Scenario, runs: u64, expected: &[&str]) {
-    let (mut steps, mut faults) = (0, BTreeSet::new());
+    let mut steps = 0;
+    let mut faults = BTreeSet::new();
     for seed in 0..runs {
         let report = crate::built_in::run(&generate(seed), seed);
         steps += report.steps;

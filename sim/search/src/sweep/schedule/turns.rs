@@ -246,7 +246,8 @@ mod tests {
     #[test]
     fn a_source_that_ends_leaves_the_order_of_the_others() {
         for lengths in [[9, 20, 3], [0, 12, 10], [2, 12, 10], [1, 0, 0], [u64::MAX, 7, u64::MAX]] {
-            let (turns, finite) = (turns(), turns().within(&lengths));
+            let finite = turns().within(&lengths);
+            let turns = turns();
             let all = (0..200).map(|index| turns.locate(0, index));
             for (index, expected) in (0..).zip(all.filter(|(source, number)| *number < lengths[*source])) {
                 assert_eq!(finite.locate(index), expected, "{lengths:?}");

@@ -99,7 +99,8 @@ fn histories(per_case: u32) -> u32 {
 #[test]
 fn the_checker_agrees_with_brute_force() {
     let mut generator = HistoryGenerator::new(1);
-    let (rounds, mut refused) = (histories(120), 0);
+    let rounds = histories(120);
+    let mut refused = 0;
     for round in 0..rounds {
         let history = generator.history(6);
         let found = first_refused(&history).map(|(position, _)| position);
@@ -114,7 +115,8 @@ fn the_checker_agrees_with_brute_force() {
 #[test]
 fn the_checker_agrees_with_brute_force_about_long_reads() {
     let mut generator = HistoryGenerator::new(6);
-    let (rounds, mut refused) = (histories(40), 0);
+    let rounds = histories(40);
+    let mut refused = 0;
     for round in 0..rounds {
         let reads = 1 + generator.below(3);
         let history = generator.history_with_long_reads(6, reads);

@@ -78,7 +78,8 @@ impl Workload {
         let operation = OperationId(self.invoked);
         self.invoked += 1;
         self.clients[client] = Some(Running { operation, key, command: command.clone(), answer: None });
-        let (client, mode) = (ClientId(client as u32 + 1), ReadMode::Leader);
+        let client = ClientId(client as u32 + 1);
+        let mode = ReadMode::Leader;
         HistoryEvent::Invoked { operation, client, command, mode, at: Time::ZERO }
     }
 
@@ -131,7 +132,8 @@ fn memory_does_not_grow_with_the_length_of_the_history() {
 fn memory_is_bounded_despite_unknown_outcomes_if_keys_are_retired() {
     let mut workload = Workload::new(50, OPERATIONS_PER_KEY);
     let mut checker = Checker::default();
-    let (mut keys, mut operations) = (0, 0);
+    let mut keys = 0;
+    let mut operations = 0;
     while workload.invoked < plain_or_gate(20_000, 200_000) {
         checker.observe(&workload.next()).expect("the store is correct");
         while let Some(key) = workload.retire() {

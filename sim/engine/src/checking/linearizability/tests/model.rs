@@ -60,7 +60,8 @@ fn independent_commands_commute_in_every_state() {
         for _ in 0..generator.below(5) {
             state = after(&state, &generator.command(theme, key())).1;
         }
-        let (left, right) = (generator.command(theme, key()), generator.command(5, key()));
+        let left = generator.command(theme, key());
+        let right = generator.command(5, key());
         if depend(&left, &right) {
             continue;
         }

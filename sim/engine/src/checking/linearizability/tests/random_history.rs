@@ -146,7 +146,8 @@ impl HistoryGenerator {
                 }
                 Some(position) => {
                     let ended = running.swap_remove(position);
-                    let (operation, client) = (ended.operation, ended.client);
+                    let operation = ended.operation;
+                    let client = ended.client;
                     if ended.answer.is_none() && self.one_in(2) {
                         unknown.push(ended.command.clone());
                     }

@@ -21,7 +21,8 @@ fn a_stale_read_may_answer_from_every_state_that_the_key_was_in() {
     for seed in 0..500 {
         let mut generator = HistoryGenerator::new(seed);
         let mut checker = Checker::default().with_past_states();
-        let (mut state, mut past) = (State::Missing, vec![State::Missing]);
+        let mut state = State::Missing;
+        let mut past = vec![State::Missing];
         let mut running: Vec<Running> = Vec::new();
         let theme = generator.below(5);
         for operation in 0..14 {

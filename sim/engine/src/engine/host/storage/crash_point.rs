@@ -41,7 +41,8 @@ mod tests {
 
     #[test]
     fn every_crash_point_belongs_to_an_operation() {
-        let (file, to) = (File::Temporary(1), File::Segment(1));
+        let file = File::Temporary(1);
+        let to = File::Segment(1);
         let write = |file| DiskOperation::Write { file, offset: 0, bytes: PaddedBytes::default() };
         let operations = [
             DiskOperation::Create(file),

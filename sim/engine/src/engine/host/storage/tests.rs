@@ -96,7 +96,8 @@ impl TestNode {
 
 #[test]
 fn a_crash_leaves_a_prefix_with_all_reported_writes() {
-    let (mut losses, mut torn) = (0, 0);
+    let mut losses = 0;
+    let mut torn = 0;
     for seed in 0..300 {
         let mut random = Randomness::seeded(seed);
         let mut node = TestNode::new(if seed % 2 == 0 { 1 } else { 64 << 20 });
@@ -109,7 +110,8 @@ fn a_crash_leaves_a_prefix_with_all_reported_writes() {
             }
             node.disk.begin_sync();
             let lost = node.disk.crash(&mut random, STREAM);
-            (losses, torn) = (losses + u32::from(lost.writes), torn + u32::from(lost.torn));
+            losses = losses + u32::from(lost.writes);
+            torn = torn + u32::from(lost.torn);
             node.recover().expect("a node starts after crashes");
         }
     }

@@ -91,7 +91,9 @@ fn a_spare_stays_blank_and_does_not_disturb_the_cluster() {
     for seed in 0..5 {
         let (view, report) = look(&scenario, seed, |world| world.node(NodeId::new(4)).1.clone());
         assert_eq!((report.verdict, report.missed), (Verdict::Ok, None), "seed {seed}");
-        let (role, term, vote) = (view.role, view.term, view.vote);
+        let role = view.role;
+        let term = view.term;
+        let vote = view.vote;
         assert_eq!((role, term, vote), (Role::Follower, Term::ZERO, None), "seed {seed}");
         assert_eq!((view.snapshot, view.last), (None, EntryId::ZERO), "seed {seed}");
         assert!(report.operations.ok > 0, "seed {seed}");

@@ -98,7 +98,9 @@ fn a_name_is_durable_after_the_next_sync_of_the_directory() {
         [DiskOperation::Create(TEMPORARY), write(TEMPORARY, 0, b"new!"), DiskOperation::Sync(TEMPORARY)];
     let renamed = [&made[..], &[DiskOperation::Rename { from: TEMPORARY, to: SEGMENT }]].concat();
     let named = |file: File, bytes: &[u8]| vec![(file.to_string(), bytes.to_vec())];
-    let (old, temporary, new) = (named(SEGMENT, b"old!"), named(TEMPORARY, b"new!"), named(SEGMENT, b"new!"));
+    let old = named(SEGMENT, b"old!");
+    let temporary = named(TEMPORARY, b"new!");
+    let new = named(SEGMENT, b"new!");
     let both = [old.clone(), temporary.clone()].concat();
     assert_eq!(outcomes(|| durable(b"old!"), &made, true), BTreeSet::from([old.clone(), both.clone()]));
     assert_eq!(
@@ -169,7 +171,10 @@ fn a_file_that_corruption_deletes_stays_deleted_even_if_its_name_was_not_durable
 #[test]
 fn corruption_changes_what_recovery_can_check() {
     let mut random = Randomness::seeded(7);
-    let (mut bits, mut sectors, mut cut, mut deleted) = (0, 0, 0, 0);
+    let mut bits = 0;
+    let mut sectors = 0;
+    let mut cut = 0;
+    let mut deleted = 0;
     for _ in 0..1_000 {
         let mut files = durable(b"12345678");
         for (offset, bytes) in [(8, b"abcd"), (12, b"ABCD")] {
@@ -184,7 +189,8 @@ fn corruption_changes_what_recovery_can_check() {
             deleted += 1;
             continue;
         };
-        let (intact, last) = (b"12345678abcd", b"ABCD");
+        let intact = b"12345678abcd";
+        let last = b"ABCD";
         if bytes.len() < 16 {
             assert!(b"12345678abcdABCD".starts_with(bytes));
             assert_eq!(kind, DamageKind::Cut { from: 16, to: bytes.len() });
