@@ -253,38 +253,24 @@ fn a_text_that_a_shell_would_split_is_quoted() {
 }
 
 #[test]
-fn equal_runs_that_miss_different_expectations_are_both_kept() {
-    let out = tempfile::tempdir().unwrap();
-    let scenario = Scenario::named("a", "It holds.");
-    let [first, second, again] = ["one", "other", "one"].map(|missed| {
-        let report = RunReport {
-            missed: Some(Missed { text: missed.into(), evidence: Box::default() }),
-            ..sample(1, Verdict::Expectation)
-        };
-        write(out.path(), &scenario, &report, &Recording::default()).unwrap()
-    });
-    assert!(first != second && first == again);
-}
-
-#[test]
-fn equal_runs_that_fail_at_different_suspects_are_both_kept() {
-    let out = tempfile::tempdir().unwrap();
-    let save = |suspect: &str| {
-        let mut scenario = scenario();
-        scenario.fail_on_suspects.push(suspect.to_owned());
-        write(out.path(), &scenario, &sample(7, Verdict::Violation), &recording()).unwrap()
+fn equal_runs_that_differ_in_their_expectation_suspect_or_injected_bug_are_both_kept() {
+    let assert_both_kept = |[one, other]: [&str; 2], run_with: &dyn Fn(&str) -> (Scenario, RunReport)| {
+        let out = tempfile::tempdir().unwrap();
+        let [first, second, again] = [one, other, one].map(|difference| {
+            let (scenario, report) = run_with(difference);
+            write(out.path(), &scenario, &report, &recording()).unwrap()
+        });
+        assert_ne!(second, first, "{other}");
+        assert_eq!(again, first, "{one}");
     };
-    let first = save("suspect.half_done_request-16ffcaa4");
-    assert_ne!(save("suspect.half_done_request-e6b77355"), first);
-    assert_eq!(save("suspect.half_done_request-16ffcaa4"), first);
-}
-
-#[test]
-fn equal_runs_with_different_injected_bugs_are_both_kept() {
-    let out = tempfile::tempdir().unwrap();
-    let [first, second, again] = ["one", "other", "one"].map(|bug| {
-        let scenario = Scenario { injected: vec![bug.into()], ..Scenario::named("a", "It holds.") };
-        write(out.path(), &scenario, &sample(1, Verdict::Violation), &Recording::default()).unwrap()
+    assert_both_kept(["one expectation", "another expectation"], &|text| {
+        let missed = Some(Missed { text: text.into(), evidence: Box::default() });
+        (scenario(), RunReport { missed, ..sample(1, Verdict::Expectation) })
     });
-    assert!(first != second && first == again);
+    assert_both_kept(["suspect.half_done_request-16ffcaa4", "suspect.half_done_request-e6b77355"], &|id| {
+        (Scenario { fail_on_suspects: vec![id.into()], ..scenario() }, sample(7, Verdict::Violation))
+    });
+    assert_both_kept(["one-bug", "another-bug"], &|bug| {
+        (Scenario { injected: vec![bug.into()], ..scenario() }, sample(1, Verdict::Violation))
+    });
 }

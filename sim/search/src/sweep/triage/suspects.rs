@@ -272,3 +272,41 @@ fn find_saved(simulator: &Simulator, suspect: &Suspect, out: &Path) -> Option<St
     };
     out.read_dir().ok()?.flatten().map(|entry| entry.path()).filter(has_run).min().map(portable_path)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use seaworthy_engine::engine::report::Verdict;
+    use seaworthy_engine::testing::{line, sample};
+    use std::sync::atomic::{AtomicU64, Ordering};
+
+    #[test]
+    fn only_the_first_run_that_fails_at_a_suspect_is_reused() {
+        let runs = AtomicU64::new(0);
+        let simulator = Simulator::new(Default::default(), move |scenario, _, _| {
+            let number = runs.fetch_add(1, Ordering::Relaxed) + 1;
+            let mut report = sample(0, Verdict::Violation);
+            if !scenario.fail_on_suspects.is_empty() {
+                report.violation.as_mut().unwrap().property = Property::SUSPECT;
+            }
+            (report, Recording { trace: vec![line(number, None, "a step")], ..Recording::default() })
+        });
+        let sources = SuspectSources::default();
+        // Each run writes its own number into its trace.
+        let number_of_run = |suspects: &[&str], seed| {
+            let fail_on_suspects = suspects.iter().map(ToString::to_string).collect();
+            let scenario = Scenario { fail_on_suspects, ..Scenario::named("a", "It holds.") };
+            let (report, recording) = sources.record(&simulator, &scenario, seed);
+            assert_eq!(report.seed, seed);
+            recording.trace[0].step
+        };
+
+        assert_eq!(number_of_run(&[], 7), 1);
+        assert_eq!(number_of_run(&[], 7), 2, "a run without a suspect is not kept");
+        assert_eq!(number_of_run(&["one"], 7), 3);
+        assert_eq!(number_of_run(&["one"], 7), 3, "the first run with a suspect is reused");
+        assert_eq!(number_of_run(&["one"], 8), 4, "another seed is another run");
+        assert_eq!(number_of_run(&["other"], 7), 5, "another suspect is another run");
+        assert_eq!(number_of_run(&["one"], 7), 3, "later runs don't replace the first");
+    }
+}
