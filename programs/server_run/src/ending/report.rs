@@ -65,7 +65,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         let (mut report, missing_declaration) = self.world.report(stop, last_requests);
         report.reached.after_overrun = after_overrun;
         report.reached.activity = Some(activity);
-        report.reached.suite_course = self.suite_course_for(report.violation.as_ref());
+        report.reached.server_ending.suite_course = self.suite_course_for(report.violation.as_ref());
         self.add_marks(&mut report.reached);
         self.add_ends_of_programs(&mut report.reached);
         (report, missing_declaration)
@@ -98,14 +98,15 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         let servers = &mut self.world.nodes;
         let done =
             self.world.hosts.iter().zip(&servers.machines).filter(|(host, machine)| machine.is_done(host));
-        reached.ended_nodes = done.map(|(host, _)| host.id).collect();
-        reached.doubted_ends = take(&mut servers.checks.doubted_ends);
-        reached.doubts_skipped_starts = servers.machines.iter().any(|it| it.supervisor.skips.are_in_doubt());
+        let ending = &mut reached.server_ending;
+        ending.ended_nodes = done.map(|(host, _)| host.id).collect();
+        ending.doubted_ends = take(&mut servers.checks.doubted_ends);
+        ending.doubts_skipped_starts = servers.machines.iter().any(|it| it.supervisor.skips.are_in_doubt());
         reached.unsupported = servers.unsupported.take();
         reached.dropped_lines = servers.dropped_lines.clone();
         // The run counts as a passed test only if all nodes have finished. One service that ends says nothing about the
         // others.
-        let has_passed = reached.ended_nodes.len() == self.world.hosts.len()
+        let has_passed = ending.ended_nodes.len() == self.world.hosts.len()
             && servers.machines.iter().any(|it| it.has_passed);
         if let Some(nothing_checked) = &mut reached.nothing_checked {
             *nothing_checked &= servers.checks.assertions.is_empty() && !has_passed;

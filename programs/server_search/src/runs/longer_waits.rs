@@ -93,7 +93,8 @@ fn has_missed_deadline(scenario: &Scenario, report: &RunReport) -> bool {
         || Kind::of(found.property).is_some()
         || is_custom_check;
     let is_livelock = found.evidence.rule == Some(rule::NO_LIVELOCK);
-    let is_failed_suite = report.reached.suite_course.as_ref().is_some_and(|course| course.control.is_some());
+    let is_failed_suite =
+        report.reached.server_ending.suite_course.as_ref().is_some_and(|course| course.control.is_some());
     has_deadline
         && !is_livelock
         && !is_failed_suite

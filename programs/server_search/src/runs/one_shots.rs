@@ -42,7 +42,7 @@ impl ServerRuns<'_> {
     ) -> Result<bool, Interrupted> {
         let cache = &settings.declaration.fault_free_ends;
         let mut first_wrong_exit = None;
-        for node in &report.reached.doubted_ends {
+        for node in &report.reached.server_ending.doubted_ends {
             let key = (scenario.fault_free_cluster(), *node);
             let may_exit = match cache.of(&key) {
                 Some(known) => known,
@@ -74,7 +74,7 @@ impl ServerRuns<'_> {
             scenario.duration = duration;
             let report = self.run_unchecked(&scenario, &self.system.declaration)?;
             // A run that ended early proves nothing, so the service gets the benefit of the doubt.
-            if report.virtual_time < duration || report.reached.ended_nodes.contains(node) {
+            if report.virtual_time < duration || report.reached.server_ending.ended_nodes.contains(node) {
                 return Ok(true);
             }
         }

@@ -18,7 +18,7 @@ pub(crate) fn with_skipped_starts<T: Default>(
     let declaration = &Declaration { may_skip_starts: true, ..settings.declaration.clone() };
     first_or_second(
         || run(Settings { declaration, ..settings }),
-        |first| Ok(first.reached.doubts_skipped_starts),
+        |first| Ok(first.reached.server_ending.doubts_skipped_starts),
         || run(settings),
     )
 }

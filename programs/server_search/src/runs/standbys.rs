@@ -33,7 +33,7 @@ impl ServerRuns<'_> {
             return run();
         }
         let is_answer_demanded = |first: &RunReport| {
-            let doubted = &first.reached.final_answers.doubted;
+            let doubted = &first.reached.server_ending.final_answers.doubted;
             let cluster = scenario.fault_free_cluster();
             if doubted.is_empty() {
                 return Ok(false);
@@ -62,7 +62,7 @@ impl ServerRuns<'_> {
     fn fault_free_services(&self, (nodes, injected): &FaultFreeCluster) -> Result<Vec<Service>, Interrupted> {
         let scenario = Scenario { injected: injected.clone(), ..self.system.fault_free_scenario(*nodes) };
         let report = self.run_unchecked(&scenario, &self.system.demanding_every_service(&scenario))?;
-        let final_answers = &report.reached.final_answers;
+        let final_answers = &report.reached.server_ending.final_answers;
         let is_everywhere =
             |service: &Service| final_answers.silent.iter().all(|(_, silent)| silent != service);
         let is_shown = final_answers.is_complete && 1 < scenario.cluster.nodes;

@@ -30,7 +30,7 @@ impl ServerRuns<'_> {
             return run();
         }
         let lacks_excuse = |first: &RunReport| {
-            let doubt = first.reached.suite_course.as_ref().and_then(|course| course.doubt);
+            let doubt = first.reached.server_ending.suite_course.as_ref().and_then(|course| course.doubt);
             let has_passed = first.violation.is_none() && first.cutoff.is_none();
             let Some(doubt) = doubt else { return Ok(false) };
             if !has_passed {
@@ -62,7 +62,7 @@ impl ServerRuns<'_> {
         declaration: &Declaration,
         report: RunReport,
     ) -> RunReport {
-        let control = report.reached.suite_course.as_ref().and_then(|course| course.control);
+        let control = report.reached.server_ending.suite_course.as_ref().and_then(|course| course.control);
         let Some(control) = control else { return report };
         if !self.makes_controls || report.violation.is_none() {
             return report;
@@ -94,7 +94,8 @@ impl ServerRuns<'_> {
         let without_faults = run(without_faults)?;
         // A suite that hangs needs no longer wait, because it has already had ten minutes.
         let has_hung = failed.evidence().rule.is_some();
-        let has_passed = failed.reached.suite_course.as_ref().is_some_and(|course| course.doubt.is_some());
+        let has_passed =
+            failed.reached.server_ending.suite_course.as_ref().is_some_and(|course| course.doubt.is_some());
         if has_hung || has_passed || without_faults.failure_without_faults.is_some() {
             return Ok(SuiteControls { without_faults, longer_wait: SuiteCourse::default() });
         }
@@ -129,6 +130,6 @@ impl ServerRuns<'_> {
         if report.is_interrupted() {
             return Err(Box::new(report));
         }
-        Ok(report.reached.suite_course.as_deref().cloned().unwrap_or_default())
+        Ok(report.reached.server_ending.suite_course.as_deref().cloned().unwrap_or_default())
     }
 }

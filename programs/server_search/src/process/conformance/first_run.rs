@@ -240,7 +240,7 @@ impl FirstRun<'_> {
     /// Checks that every node answers. The first run asked each node once, so a second run is needed only if one was
     /// silent.
     fn each_node(&self) -> CheckResult {
-        let absent = |run: &Run| run.report.reached.final_answers.absent.clone();
+        let absent = |run: &Run| run.report.reached.server_ending.final_answers.absent.clone();
         if !self.system.description.declaration.has_clients || self.scenario.cluster.nodes == 1 {
             return CheckResult::Skipped("clients have no other node to contact".into());
         } else if absent(self.run).is_empty() {

@@ -6,12 +6,10 @@ use super::{
     WaitCounts,
 };
 use crate::base::collections::shared_sort::tree_of;
-use crate::base::control_runs::served_requests::FinalAnswers;
-use crate::base::control_runs::suite_control::SuiteCourse;
+use crate::base::control_runs::ServerEnding;
 use crate::base::text::short_text::counted;
 use crate::scenarios::Unused;
 use crate::scenarios::model::EndedWait;
-use seaworthy_core::types::NodeId;
 use seaworthy_shared_types::server_counts::{Activity, DroppedLines, ExcusedEnds, SdkUse, TestCounts};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -96,30 +94,14 @@ pub struct Reached {
     #[serde(skip)]
     #[doc(hidden)]
     pub ended_waits: Vec<EndedWait>,
-    /// What the nodes of a run answered after its last fault. Empty for a sweep.
+    /// How one run of a server ended. Empty for a sweep.
     #[serde(skip)]
     #[doc(hidden)]
-    pub final_answers: FinalAnswers,
-    /// The nodes of a run whose programs have ended with 0.
-    #[serde(skip)]
-    #[doc(hidden)]
-    pub ended_nodes: Vec<NodeId>,
-    /// The nodes in `ended_nodes` that may have been meant to keep running.
-    #[serde(skip)]
-    #[doc(hidden)]
-    pub doubted_ends: Vec<NodeId>,
-    /// What the suite did, or `None` if the run started no suite.
-    #[serde(skip)]
-    #[doc(hidden)]
-    pub suite_course: Option<Box<SuiteCourse>>,
+    pub server_ending: ServerEnding,
     /// For a run that is undecided because its suite also fails without faults, the report in which that failure was a violation.
     #[serde(skip)]
     #[doc(hidden)]
     pub withdrawn_failure: Option<Box<RunReport>>,
-    /// Whether a supervisor has skipped a start that might have succeeded.
-    #[serde(skip)]
-    #[doc(hidden)]
-    pub doubts_skipped_starts: bool,
     /// The parts of the scenario that had no effect in a run. Empty for a sweep.
     #[serde(skip)]
     #[doc(hidden)]
