@@ -95,6 +95,9 @@ fn a_kept_failure_fails_until_the_bug_is_fixed() {
         "{}",
         result.stdout
     );
+    let test =
+        format!("use seaworthy_sim::prelude::*;\n         Sweep::<Raft>::file({file:?}).assert_holds();");
+    assert!(result.stdout.contains(&test), "{}", result.stdout);
     let sweep = result.stdout.lines().find_map(|line| line.strip_prefix("Run:     seaworthy ")).unwrap();
     let broken = directory.run(&format!("{sweep} --seeds 3"));
     assert_eq!(broken.code, 1, "{}", broken.stdout);

@@ -62,7 +62,8 @@ pub(crate) fn keep(
     if let Some(system) = &simulator.system().type_in_tests {
         let with = if simulator.system().properties.is_empty() { "" } else { ".system(your_system())" };
         let path = portable_path(&path);
-        output.line(format_args!("Test:    Sweep::<{system}>::file({path:?}){with}.assert_holds()"))?;
+        output.line(format_args!("Test:    use seaworthy_sim::prelude::*;"))?;
+        output.line(format_args!("         Sweep::<{system}>::file({path:?}){with}.assert_holds();"))?;
     }
     output.flush()?;
     Ok(exit)
