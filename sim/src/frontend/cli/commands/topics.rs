@@ -37,7 +37,7 @@ const TOPICS: &[(&str, &str, Option<&str>)] = &[
     ("server-protocol", "process-protocol", Some("## Servers")),
     ("services", "compose", Some("## Services")),
     ("store-reference", "server", None),
-    ("suspects", "properties", Some("## Verdicts")),
+    ("suspects", "properties", Some("## Suspects")),
     ("ten-mistakes", "tutorial", Some("## Ten classic mistakes")),
     ("test-commands", "suites", Some("## Test commands")),
     ("tokio", "glue", Some("## tokio")),
