@@ -141,29 +141,30 @@ impl Postgres {
         };
         let (kind, body) = next_message(&mut self.requests, kept)?;
         let mut strings = body.split(|byte| *byte == 0).map(String::from_utf8_lossy);
-        let first = strings.next().unwrap_or_default().into_owned();
-        let second = strings.next().unwrap_or_default();
+        let mut next_string = || strings.next().unwrap_or_default().into_owned();
         match kind {
             QUERY => {
-                for sql in statements(&first) {
+                for sql in statements(&next_string()) {
                     self.execute(sql, decoded);
                 }
                 self.pending.push_back(Pending::Ready);
             }
             PARSE => {
-                let (name, query) = (first, second);
+                let name = next_string();
+                let query = next_string();
                 match statements(&query).pop() {
                     Some(sql) => self.prepared.insert(name, sql),
                     None => self.prepared.remove(&name),
                 };
             }
             BIND => {
-                let (portal, statement_name) = (first, second);
-                if let Some(sql) = self.prepared.get(&*statement_name) {
+                let portal = next_string();
+                let statement_name = next_string();
+                if let Some(sql) = self.prepared.get(&statement_name) {
                     self.portals.insert(portal, sql.clone());
                 }
             }
-            EXECUTE => match self.portals.remove(&first) {
+            EXECUTE => match self.portals.remove(&next_string()) {
                 Some(sql) => {
                     self.is_copying = sql.awaits_rows;
                     self.execute(sql, decoded);
