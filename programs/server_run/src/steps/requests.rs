@@ -7,10 +7,10 @@ use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::fault::FaultKind;
 use seaworthy_engine::base::property::rule;
 use seaworthy_engine::engine::host::position;
-use seaworthy_engine::engine::report::ExchangeCounts;
 use seaworthy_engine::interface::replica::Replica;
 use seaworthy_engine::scenarios::survey_event::SurveyEventKind;
 use seaworthy_shared_types::HostId;
+use seaworthy_shared_types::server_counts::ExchangeCounts;
 use seaworthy_wire::host::{Call, HostEvent};
 
 impl<R: Replica> ServerRun<'_, '_, R> {
@@ -86,8 +86,9 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         let servers = &mut self.world.nodes;
         let volume = volume.map(|volume| &servers.volumes[volume]);
         let files = volume.map_or(&servers.machines[position(node)].files, |volume| &volume.files);
-        let call = FileCall { now: self.world.now, party, volume: volume.map(|it| it.name), files, call };
-        if servers.requests.on_file_call(&call) {
+        let volume = volume.map(|it| it.name);
+        let call = FileCall { now: self.world.now, party, volume, files, call, owner: None };
+        if servers.requests.on_file_call(call) {
             self.note_for_survey(node, |_| SurveyEventKind::Stored);
         }
     }

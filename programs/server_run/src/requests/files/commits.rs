@@ -5,7 +5,7 @@ use super::ordinary::path_pattern;
 use super::sqlite::{self, TableChange};
 use super::wal;
 use crate::machine::files::FileChange;
-use crate::requests::{Owner, Requests};
+use crate::requests::Requests;
 use seaworthy_shared_types::HostId;
 use seaworthy_wire::host::Call;
 use std::collections::BTreeMap;
@@ -27,7 +27,7 @@ pub(super) struct Transaction {
 
 impl Requests {
     /// Returns whether the call completes a commit, or `None` if it is not about a file of SQLite.
-    pub(super) fn follow_sqlite(&mut self, call: &FileCall<'_>, owner: Option<Owner>) -> Option<bool> {
+    pub(super) fn follow_sqlite(&mut self, call: &FileCall<'_>) -> Option<bool> {
         let files = call.files;
         let (directory, name) = match call.call {
             Call::Create { directory, name, .. } | Call::Remove { directory, name } => {
@@ -39,7 +39,7 @@ impl Requests {
         if let Some((database, _)) = name.rsplit_once(SUPER_JOURNAL)
             && files.file_named(directory, database).is_some_and(|it| sqlite::is_database(files, it))
         {
-            return Some(matches!(call.call, Call::Remove { .. }) && self.commit_attached(call, owner));
+            return Some(matches!(call.call, Call::Remove { .. }) && self.commit_attached(call));
         }
         let suffix = [JOURNAL, WAL, SHARED_MEMORY].into_iter().find(|suffix| name.ends_with(suffix));
         let name = &name[..name.len() - suffix.map_or(0, str::len)];
@@ -57,7 +57,7 @@ impl Requests {
             || Transaction { host: call.party.host, old_pages: BTreeMap::new(), stored_by: Vec::new() };
         match (suffix, call.call) {
             (Some(JOURNAL), _) if is_open && ends_journal(call.call) => {
-                self.commit_with_journal(call, owner, database);
+                self.commit_with_journal(call, database);
                 return Some(true);
             }
             (Some(JOURNAL), Call::Write { .. }) if !is_open && !ends_journal(call.call) => {
@@ -69,7 +69,7 @@ impl Requests {
                 let Some(changes) = wal::committed_changes(files, database, (*file, *offset, data)) else {
                     return Some(false);
                 };
-                self.note_commit(call, owner, database, changes);
+                self.note_commit(call, database, changes);
                 return Some(true);
             }
             (None, Call::Write { file, offset, data })
@@ -87,7 +87,7 @@ impl Requests {
     }
 
     /// Returns whether the host had open transactions. Each of them has written its database by now.
-    fn commit_attached(&mut self, call: &FileCall<'_>, owner: Option<Owner>) -> bool {
+    fn commit_attached(&mut self, call: &FileCall<'_>) -> bool {
         let mut databases = Vec::new();
         for (&id, transaction) in &self.files.transactions {
             let (_, database) = id;
@@ -97,28 +97,22 @@ impl Requests {
             }
         }
         for database in &databases {
-            self.commit_with_journal(call, owner, *database);
+            self.commit_with_journal(call, *database);
         }
         !databases.is_empty()
     }
 
-    fn commit_with_journal(&mut self, call: &FileCall<'_>, owner: Option<Owner>, database: u64) {
+    fn commit_with_journal(&mut self, call: &FileCall<'_>, database: u64) {
         let old_pages = &self.files.transactions[&call.id_of(database)].old_pages;
         let size = sqlite::page_size(call.files, database);
         let after = |page: u32| call.files.read(database, sqlite::offset_of(page, size), size);
         let before =
             |page: u32| old_pages.get(&sqlite::offset_of(page, size)).cloned().unwrap_or_else(|| after(page));
         let written = old_pages.keys().map(|offset| (offset / size + 1) as u32).collect();
-        self.note_commit(call, owner, database, sqlite::changes(&before, &after, &written));
+        self.note_commit(call, database, sqlite::changes(&before, &after, &written));
     }
 
-    fn note_commit(
-        &mut self,
-        call: &FileCall<'_>,
-        owner: Option<Owner>,
-        database: u64,
-        changes: Vec<TableChange>,
-    ) {
+    fn note_commit(&mut self, call: &FileCall<'_>, database: u64, changes: Vec<TableChange>) {
         let transaction = self.files.transactions.remove(&call.id_of(database)).expect("a commit ends one");
         let name = call.files.place(database).map_or("", |(_, name)| name);
         let callee = format!("{} of {}", path_pattern(name), call.disk());
@@ -127,7 +121,8 @@ impl Requests {
             _ => None,
         };
         for (change, rows) in changes {
-            let write = self.note_file_write(call, owner, change, transaction.stored_by.clone());
+            let write = self.note_file_write(call, change);
+            write.stored_by.clone_from(&transaction.stored_by);
             write.callee = callee.as_str().into();
             write.committed_by = end_of_journal.map(|journal| call.change_of(journal));
             write.add_data(&rows);

@@ -40,6 +40,8 @@ pub(crate) struct FileCall<'a> {
     pub(crate) volume: Option<&'static str>,
     pub(crate) files: &'a ServerFiles,
     pub(crate) call: &'a Call,
+    /// The request for which the node makes it. [`Requests::on_file_call`] fills this in.
+    pub(crate) owner: Option<Owner>,
 }
 
 impl FileCall<'_> {
@@ -70,7 +72,7 @@ impl FileUse {
 
 impl Requests {
     /// Returns whether the call completes a write.
-    pub(crate) fn on_file_call(&mut self, call: &FileCall<'_>) -> bool {
+    pub(crate) fn on_file_call(&mut self, mut call: FileCall<'_>) -> bool {
         let host = call.party.host;
         if call.party.service.is_none() {
             return false;
@@ -87,19 +89,19 @@ impl Requests {
             return false;
         }
         if let Call::Machine { change: MachineChange::FirstRead { file } } = call.call {
-            self.follow_read(call, *file);
+            self.follow_read(&call, *file);
             return false;
         }
-        let owner = self.owner_of_file_call(call.now, host);
-        if let Some(owner) = owner {
+        call.owner = self.owner_of_file_call(call.now, host);
+        if let Some(owner) = call.owner {
             self.requests[owner.request].active_at = call.now;
         }
         if let Call::Sync { id, file } = call.call {
             self.files.with_data.insert(path_pattern(&call.files.path(*file)));
-            self.files.syncs.insert((host, *id), owner);
+            self.files.syncs.insert((host, *id), call.owner);
             return false;
         }
-        self.follow_sqlite(call, owner).unwrap_or_else(|| self.follow_ordinary_file(call, owner))
+        self.follow_sqlite(&call).unwrap_or_else(|| self.follow_ordinary_file(&call))
     }
 
     pub(super) fn on_end_of_sync(&mut self, host: HostId, id: u64) {
@@ -113,21 +115,14 @@ impl Requests {
     }
 
     /// Adds a write that has taken effect.
-    fn note_file_write(
-        &mut self,
-        call: &FileCall<'_>,
-        owner: Option<Owner>,
-        change: Change,
-        stored_by: Vec<FileChange>,
-    ) -> &mut Write {
+    fn note_file_write(&mut self, call: &FileCall<'_>, change: Change) -> &mut Write {
         let number = self.writes.len();
         self.watch_durability(call.now, number);
-        let write = Write::new(number, call.now, change, [&call.party; 2], owner);
+        let write = Write::new(number, call.now, change, [&call.party; 2], call.owner);
         self.writes.push_mut(Write {
             callee: call.disk(),
             outcome: Outcome::Done,
             is_confirmed: true,
-            stored_by,
             ..write
         })
     }

@@ -3,9 +3,9 @@
 
 use super::FileCall;
 use crate::machine::files::FileChange;
+use crate::requests::Requests;
 use crate::requests::protocols::{Change, Nature, Outcome};
 use crate::requests::write::DATA_BYTES;
-use crate::requests::{Owner, Requests};
 use seaworthy_engine::base::time::Span;
 use seaworthy_wire::host::{Call, FileKind};
 
@@ -17,33 +17,33 @@ const COMPARED_BYTES_MAX: u64 = 1 << 20;
 
 impl Requests {
     /// Returns whether the call completes a write.
-    pub(super) fn follow_ordinary_file(&mut self, call: &FileCall<'_>, owner: Option<Owner>) -> bool {
+    pub(super) fn follow_ordinary_file(&mut self, call: &FileCall<'_>) -> bool {
         let files = call.files;
         match call.call {
             Call::Create { directory, name, file, kind: FileKind::File, .. } => {
                 let change =
                     describe_change("write", &files.path_in(*directory, name), Nature::NewFile, Some(0));
-                self.note_change(call, owner, *file, change, Vec::new());
+                self.note_change(call, *file, change);
                 false
             }
             Call::Write { file, offset, data } => {
-                let number = self.follow_write(call, owner, *file, *offset, data);
+                let number = self.follow_write(call, *file, *offset, data);
                 let write = &self.writes[number];
                 // A fault just after a line of a log would test nothing new.
                 !write.is_append || self.files.with_data.contains(&write.change.object)
             }
             Call::Resize { file, size: 0 } if 0 < files.size(*file) => {
                 let change = describe_change("truncate", &files.path(*file), Nature::Repeatable, None);
-                self.note_change(call, owner, *file, change, Vec::new());
+                self.note_change(call, *file, change);
                 false
             }
             Call::Rename { directory, name, to_directory, to_name } => {
                 let Some(file) = files.file_named(*directory, name) else { return false };
-                self.follow_new_name(call, owner, file, *to_directory, to_name);
+                self.follow_new_name(call, file, *to_directory, to_name);
                 true
             }
             Call::Link { directory, name, file } => {
-                self.follow_new_name(call, owner, *file, *directory, name);
+                self.follow_new_name(call, *file, *directory, name);
                 true
             }
             Call::Remove { directory, name } => {
@@ -54,12 +54,12 @@ impl Requests {
                     return false;
                 }
                 // A file that this work has both written and removed was only temporary.
-                let withdrawn = self.withdraw_own_writes(call, owner, file);
+                let withdrawn = self.withdraw_own_writes(call, file);
                 if !withdrawn.is_empty() {
                     return false;
                 }
                 let change = describe_change("remove", &files.path(file), Nature::Repeatable, Some(0));
-                self.note_change(call, owner, file, change, Vec::new());
+                self.note_change(call, file, change);
                 true
             }
             _ => false,
@@ -67,16 +67,9 @@ impl Requests {
     }
 
     /// Returns the number of the write that the call begins or continues.
-    fn follow_write(
-        &mut self,
-        call: &FileCall<'_>,
-        owner: Option<Owner>,
-        file: u64,
-        offset: u64,
-        data: &[u8],
-    ) -> usize {
+    fn follow_write(&mut self, call: &FileCall<'_>, file: u64, offset: u64, data: &[u8]) -> usize {
         let path = call.files.path(file);
-        let latest = self.own_writes(call, owner, file).last().map(|number| &self.writes[*number]);
+        let latest = self.own_writes(call, file).last().map(|number| &self.writes[*number]);
         let is_appended = call.files.size(file) <= offset;
         let change = if latest.is_none() && is_appended {
             describe_change("write", &path, Nature::Cumulative, Some(data.len()))
@@ -85,7 +78,7 @@ impl Requests {
         };
         let Some(number) = latest.filter(|write| write.change.label == change.label).map(|it| it.number)
         else {
-            return self.note_change(call, owner, file, change, Vec::new());
+            return self.note_change(call, file, change);
         };
         let write = &mut self.writes[number];
         write.change.size = write.change.size.map(|size| size + data.len());
@@ -105,17 +98,10 @@ impl Requests {
     }
 
     /// A file that this work has written under a temporary name counts as a write to its new name.
-    fn follow_new_name(
-        &mut self,
-        call: &FileCall<'_>,
-        owner: Option<Owner>,
-        file: u64,
-        directory: u64,
-        name: &str,
-    ) {
+    fn follow_new_name(&mut self, call: &FileCall<'_>, file: u64, directory: u64, name: &str) {
         let files = call.files;
         let path = files.path_in(directory, name);
-        let stored_by = self.withdraw_own_writes(call, owner, file);
+        let stored_by = self.withdraw_own_writes(call, file);
         let content = |file| files.read(file, 0, COMPARED_BYTES_MAX);
         let change = match files.file_named(directory, name) {
             _ if stored_by.is_empty() => describe_change("move to", &path, Nature::Take, Some(0)),
@@ -125,15 +111,16 @@ impl Requests {
             }
             Some(_) => describe_change("write", &path, Nature::Rewrite, None),
         };
-        self.note_change(call, owner, file, change, stored_by);
+        let number = self.note_change(call, file, change);
+        self.writes[number].stored_by.extend(stored_by);
     }
 
     /// The writes that the current piece of work has made to a file.
-    fn own_writes(&self, call: &FileCall<'_>, owner: Option<Owner>, file: u64) -> &[usize] {
+    fn own_writes(&self, call: &FileCall<'_>, file: u64) -> &[usize] {
         let numbers = self.files.latest_writes.get(&call.id_of(file)).map_or(&[][..], Vec::as_slice);
         let Some(last_number) = numbers.last() else { return &[] };
         let last = &self.writes[*last_number];
-        let is_own = match (last.owner, owner) {
+        let is_own = match (last.owner, call.owner) {
             (Some(earlier), Some(current)) => earlier.request == current.request,
             _ => call.now <= last.at + PAUSE_MAX && last.host == call.party.host,
         };
@@ -141,14 +128,9 @@ impl Requests {
     }
 
     /// If the current piece of work has written a file from its beginning, those writes no longer count. Returns their changes.
-    fn withdraw_own_writes(
-        &mut self,
-        call: &FileCall<'_>,
-        owner: Option<Owner>,
-        file: u64,
-    ) -> Vec<FileChange> {
+    fn withdraw_own_writes(&mut self, call: &FileCall<'_>, file: u64) -> Vec<FileChange> {
         let mut stored_by = Vec::new();
-        let own = self.own_writes(call, owner, file).to_vec();
+        let own = self.own_writes(call, file).to_vec();
         let is_whole =
             |first: &usize| matches!(self.writes[*first].change.nature, Nature::NewFile) || 1 < own.len();
         if own.first().is_some_and(is_whole) {
@@ -162,20 +144,13 @@ impl Requests {
     }
 
     /// Returns the number of the new write.
-    fn note_change(
-        &mut self,
-        call: &FileCall<'_>,
-        owner: Option<Owner>,
-        file: u64,
-        change: Change,
-        mut stored_by: Vec<FileChange>,
-    ) -> usize {
+    fn note_change(&mut self, call: &FileCall<'_>, file: u64, change: Change) -> usize {
+        let mut own = self.own_writes(call, file).to_vec();
+        let write = self.note_file_write(call, change);
         // Don't track the durability of a removal: a file that comes back after a power loss is no lost write.
         if !matches!(call.call, Call::Remove { .. }) {
-            stored_by.push(call.change_of(file));
+            write.stored_by.push(call.change_of(file));
         }
-        let mut own = self.own_writes(call, owner, file).to_vec();
-        let write = self.note_file_write(call, owner, change, stored_by);
         write.is_append = write.change.nature == Nature::Cumulative;
         match call.call {
             Call::Write { data, .. } => write.add_data(data),
