@@ -9,13 +9,13 @@ use crate::requests::protocols::plain_text::Answer;
 use crate::requests::protocols::{Nature, Outcome};
 use crate::requests::{End, Request, Write};
 use seaworthy_engine::base::time::{Span, Time};
-use seaworthy_engine::engine::report::ExchangeCounts;
+use seaworthy_shared_types::server_counts::ExchangeCounts;
 
 /// At the end of a run, an open request counts as failed if nothing was sent or received for it for this long.
 const STUCK_AFTER: Span = Span::seconds(30);
 
-/// No request of the same kind has succeeded with the writes of this one.
-struct NoComparison;
+/// What has happened to a request, and to which of its writes.
+type Damage<'a> = (Effect, Tally<'a>);
 
 impl<'a> Comparison<'a> {
     /// Finds the requests that deviate. `counts` receives the ones that cannot be compared.
@@ -34,27 +34,15 @@ impl<'a> Comparison<'a> {
                 continue;
             };
             let missing = match failure_of(request, now) {
-                Some(failure) => match self.half_done(position, kind, failure) {
-                    Ok(half_done) => half_done,
-                    Err(NoComparison) => {
-                        counts.note_uncompared(kind);
-                        None
-                    }
-                },
+                Some(failure) => self.half_done(position, kind, failure, counts),
                 None => self.missing_despite_success(position, kind),
             };
-            let unrepaired = match missing {
-                Some((_, ref writes)) if writes.is_empty() || repairs.make_up_for(position, writes) => None,
-                _ => missing,
-            };
-            let (service, _) = kind;
-            for (effect, writes) in [unrepaired, self.doubled(position, kind), self.destroyed(position, kind)]
-                .into_iter()
-                .flatten()
-            {
+            let unrepaired = missing.filter(|(_, it)| !it.is_empty() && !repairs.make_up_for(position, it));
+            let damages = [unrepaired, self.doubled(position, kind), self.destroyed(position, kind)];
+            for (effect, writes) in damages.into_iter().flatten() {
                 found.push(Deviation {
                     host: request.host,
-                    service: service.to_owned(),
+                    service: request.service.to_string(),
                     work: self.usual_writes(kind).kind_name,
                     began_at: request.began_at,
                     setback: self.lost_write(position, &writes),
@@ -66,25 +54,30 @@ impl<'a> Comparison<'a> {
         found
     }
 
-    /// What a failed request has left out. `None` if each write that it did make is harmless without the others.
+    /// What a failed request has left out. `None` if each write that it did make is harmless without the others, or if no
+    /// success can be compared with it, which `counts` then notes.
     fn half_done(
         &self,
         position: usize,
         kind: Kind<'a>,
         failure: Failure,
-    ) -> Result<Option<(Effect, Tally<'a>)>, NoComparison> {
+        counts: &mut ExchangeCounts,
+    ) -> Option<Damage<'a>> {
         if self.done_writes_of(position).all(|write| self.is_harmless_alone(write, kind)) {
-            return Ok(None);
+            return None;
         }
-        let missing = self.missing(position, kind, &[Outcome::Done, Outcome::Possible])?;
+        let Some(missing) = self.missing(position, kind, &[Outcome::Done, Outcome::Possible]) else {
+            counts.note_uncompared(kind);
+            return None;
+        };
         let made = counts_of(self.tally(position, &[Outcome::Done]));
         let possible = counts_of(self.tally(position, &[Outcome::Possible]));
-        Ok(Some((Effect::HalfDone { failure, made, possible }, missing)))
+        Some((Effect::HalfDone { failure, made, possible }, missing))
     }
 
     /// The usual writes that a successful request has left out. A request may skip a write because of its data, so this is reported
     /// only if one of its calls has failed, or the store was down.
-    fn missing_despite_success(&self, position: usize, kind: Kind<'a>) -> Option<(Effect, Tally<'a>)> {
+    fn missing_despite_success(&self, position: usize, kind: Kind<'a>) -> Option<Damage<'a>> {
         let request = &self.observed.requests[position];
         let has_failed_call = request.broken_after.is_some();
         let has_met_fault = has_failed_call || !request.absent.is_empty();
@@ -92,23 +85,18 @@ impl<'a> Comparison<'a> {
             return None;
         }
         // A write that has changed nothing may be the retry of one that is done.
-        let missing =
-            self.missing(position, kind, &[Outcome::Done, Outcome::Possible, Outcome::NoEffect]).ok()?;
+        let missing = self.missing(position, kind, &[Outcome::Done, Outcome::Possible, Outcome::NoEffect])?;
         let is_explained =
             missing.keys().any(|(store, _)| has_failed_call || request.absent.contains(*store));
         is_explained.then_some((Effect::Missing, missing))
     }
 
-    /// The usual writes that a request has not made with one of these outcomes, unless it has compensated for them.
-    fn missing(
-        &self,
-        position: usize,
-        kind: Kind<'a>,
-        outcomes: &[Outcome],
-    ) -> Result<Tally<'a>, NoComparison> {
+    /// The usual writes that a request has not made with one of these outcomes, unless it has compensated for them. `None` if no
+    /// request of the same kind has succeeded with the writes of this one.
+    fn missing(&self, position: usize, kind: Kind<'a>, outcomes: &[Outcome]) -> Option<Tally<'a>> {
         let usual = self.usual_writes(kind).tallies;
         if self.compensates(position, &usual) {
-            return Ok(Tally::new());
+            return Some(Tally::new());
         }
         let tried = self.tally(position, outcomes);
         // Compare only with the successes that include everything that this request has made.
@@ -122,7 +110,7 @@ impl<'a> Comparison<'a> {
         if candidates.iter().any(explains_loss) {
             candidates.retain(explains_loss);
         }
-        candidates.into_iter().min_by_key(|missing| missing.values().sum::<u32>()).ok_or(NoComparison)
+        candidates.into_iter().min_by_key(|missing| missing.values().sum::<u32>())
     }
 
     /// The first of these writes that a request has sent in vain.
@@ -135,7 +123,7 @@ impl<'a> Comparison<'a> {
     }
 
     /// The writes that have taken effect for a call whose reply was lost or was an error, and again for a later one.
-    fn doubled(&self, position: usize, kind: Kind<'a>) -> Option<(Effect, Tally<'a>)> {
+    fn doubled(&self, position: usize, kind: Kind<'a>) -> Option<Damage<'a>> {
         let request = &self.observed.requests[position];
         // A service that goes down forgets even the replies that it has got.
         let has_forgotten = matches!(request.end, Some((End::ServiceEnded, _)));
@@ -195,7 +183,7 @@ impl<'a> Comparison<'a> {
 
     /// The writes of a successful request that a power loss has destroyed. That leaves out a file which the service has restored from
     /// another one, such as a write-ahead log.
-    fn destroyed(&self, position: usize, kind: Kind<'a>) -> Option<(Effect, Tally<'a>)> {
+    fn destroyed(&self, position: usize, kind: Kind<'a>) -> Option<Damage<'a>> {
         let request = &self.observed.requests[position];
         if !has_succeeded(request) || request.is_read {
             return None;

@@ -86,8 +86,7 @@ impl<'c, 'a> Repairs<'c, 'a> {
     /// Whether only messages to a worker are missing, and the worker has found the job by itself.
     fn is_done_without_message(&self, position: usize, missing: &Tally<'a>) -> bool {
         let comparison = self.comparison;
-        let first_of = |name| comparison.observed.writes.iter().find(|it| name_of(it) == name);
-        missing.keys().all(|name| first_of(*name).is_some_and(|it| comparison.is_message(it)))
+        missing.keys().all(|name| self.first_write(*name).is_some_and(|it| comparison.is_message(it)))
             && comparison.done_writes_of(position).any(|write| comparison.has_no_open_jobs(write))
     }
 
@@ -122,7 +121,7 @@ impl<'c, 'a> Repairs<'c, 'a> {
     /// Any other write counts unless it is periodic. `reach` says for how many requests.
     fn find_repair(
         &mut self,
-        writes: impl Iterator<Item = &'a Write> + Clone,
+        mut writes: impl Iterator<Item = &'a Write> + Clone,
         values: &[&str],
         reach: Reach,
     ) -> bool {
@@ -134,27 +133,23 @@ impl<'c, 'a> Repairs<'c, 'a> {
             self.spent.insert(repair.number);
             return true;
         }
-        for write in writes {
-            if self.periodic.contains(&name_of(write)) {
-                continue;
-            }
-            let repairs_only_one = reach == Reach::OneUnlessBatch && !is_batch(write, self.usual_size(write));
-            if repairs_only_one {
-                if self.spent.contains(&write.number) {
-                    continue;
-                }
-                self.spent.insert(write.number);
-            }
-            self.is_doubtful = true;
-            return true;
+        let repairs_only_one = |write: &Write| {
+            let usual_size = self.first_write(name_of(write)).and_then(|first| first.change.size);
+            reach == Reach::OneUnlessBatch && !is_batch(write, usual_size)
+        };
+        let is_spent = |write: &Write| self.spent.contains(&write.number) && repairs_only_one(write);
+        let is_available = |write: &&'a Write| !self.periodic.contains(&name_of(write)) && !is_spent(write);
+        let Some(repair) = writes.find(is_available) else { return false };
+        if repairs_only_one(repair) {
+            self.spent.insert(repair.number);
         }
-        false
+        self.is_doubtful = true;
+        true
     }
 
-    /// The size of the run's first write of the same name.
-    fn usual_size(&self, write: &Write) -> Option<usize> {
-        let first = self.comparison.observed.writes.iter().find(|other| name_of(other) == name_of(write))?;
-        first.change.size
+    /// The run's first write of this name.
+    fn first_write(&self, name: WriteName<'_>) -> Option<&'a Write> {
+        self.comparison.observed.writes.iter().find(|write| name_of(write) == name)
     }
 
     /// The words of a request and of its writes that no successful request of its kind has, such as its id.
