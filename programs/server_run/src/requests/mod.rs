@@ -26,11 +26,12 @@ use protocols::plain_text::Answer;
 pub(crate) use protocols::wording;
 use protocols::{Decoded, Outcome};
 use seaworthy_engine::base::time::{Span, Time};
-use seaworthy_engine::engine::report::ExchangeCounts;
 use seaworthy_engine::scenarios::exchange::{Cause, Exchange};
 use seaworthy_shared_types::HostId;
+use seaworthy_shared_types::server_counts::ExchangeCounts;
 use seaworthy_wire::host::HostEvent;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::ops::Range;
 use std::rc::Rc;
 use stores::Stores;
 use write::Write;
@@ -58,8 +59,10 @@ pub(crate) struct Requests {
     /// The number of the first write in each round of tests. A round begins when a test command starts while no other is running.
     /// A client retries only within one round.
     rounds: Vec<usize>,
-    /// What the run had seen when its first fault struck.
-    calm: Option<Calm>,
+    /// How many writes had been sent when the first fault struck. They show how the application normally behaves.
+    calm_writes: Option<usize>,
+    /// The numbers of the writes in each round that had ended by then.
+    calm_rounds: Vec<Range<usize>>,
     /// The latest lifetime of each key that expires, by its store and its name.
     lifetimes: BTreeMap<(Rc<str>, String), Span>,
     /// The nodes of services that have ended since the first test, and have not started again.
@@ -71,15 +74,6 @@ pub(crate) struct Requests {
     /// The writes that a power loss may still destroy.
     at_risk: VecDeque<usize>,
     pub(crate) counts: ExchangeCounts,
-}
-
-/// The part of a run before its first fault, which shows how the application normally behaves.
-#[derive(Clone, Copy, Debug)]
-struct Calm {
-    /// The number of writes that had been sent.
-    writes: usize,
-    /// The number of rounds that had ended.
-    rounds: usize,
 }
 
 /// A request that a service has received.
@@ -124,7 +118,7 @@ enum End {
 
 /// The request for which a service does something.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Owner {
+pub(crate) struct Owner {
     request: usize,
     /// Whether no chain of packets leads from the request to this work.
     is_guess: bool,
@@ -141,7 +135,7 @@ impl Requests {
     }
 
     pub(crate) fn is_calm(&self) -> bool {
-        self.calm.is_none()
+        self.calm_writes.is_none()
     }
 
     /// The number of the first write after the first test has begun.
@@ -151,13 +145,15 @@ impl Requests {
 
     /// The number of the first write after the first fault.
     fn end_of_calm(&self) -> usize {
-        self.calm.map_or(usize::MAX, |calm| calm.writes)
+        self.calm_writes.unwrap_or(usize::MAX)
     }
 
     /// The first fault has struck. `is_in_round` says whether a test command is running.
     pub(crate) fn end_calm(&mut self, is_in_round: bool) {
-        let rounds = self.rounds.len().saturating_sub(is_in_round.into());
-        self.calm = Some(Calm { writes: self.writes.len(), rounds });
+        let writes = self.writes.len();
+        self.calm_writes = Some(writes);
+        let ends = self.rounds.iter().skip(1).chain((!is_in_round).then_some(&writes));
+        self.calm_rounds = self.rounds.iter().zip(ends).map(|(start, end)| *start..*end).collect();
     }
 
     /// A program opens a connection.
@@ -231,7 +227,7 @@ impl Requests {
         }
         let link = self.links.get_mut(&number).expect("`link_of` has found it");
         link.read_reply(data, &mut decoded);
-        self.stores.on_reply(now, link, self.calm.is_none());
+        self.stores.on_reply(now, link, self.calm_writes.is_none());
         self.note_writes(now, number, decoded, data);
         let Some(answer) = self.links[&number].turn.answer else { return };
         self.end_request_on(number, End::Answered(answer));
@@ -308,7 +304,7 @@ impl Requests {
         }
         link.unconfirmed.extend(&received);
         link.turn.earlier_syncs = self.stores.syncs_of(link.callee.host);
-        self.stores.on_request(link, self.calm.is_none());
+        self.stores.on_request(link, self.calm_writes.is_none());
         self.step.received_links.push(number);
         if link.is_to_database() {
             for write in received {

@@ -10,7 +10,6 @@ use seaworthy_engine::base::time::Time;
 use std::ops::Range;
 
 /// All writes of one name by one service.
-#[derive(Default)]
 pub(super) struct Series<'a> {
     /// The writes in the order in which they were sent. There is at least one.
     pub(super) writes: Vec<&'a Write>,
@@ -68,11 +67,9 @@ impl Entry {
 
 impl<'a> Series<'a> {
     /// Merges everything that one service writes to one table or file. `write` selects both, and its own series must be in `all`.
-    pub(super) fn joined<'s>(all: impl Iterator<Item = &'s Self>, write: &Write) -> Self
-    where
-        'a: 's,
-    {
+    pub(super) fn joined(all: &[&Self], write: &Write) -> Self {
         let alike = all
+            .iter()
             .filter(|series| series.first().caller == write.caller && has_same_object(series.first(), write));
         let mut writes = Vec::from_iter(alike.flat_map(|it| it.writes.iter().copied()));
         writes.sort_shared_by_key(|write| write.number);

@@ -12,8 +12,8 @@ use crate::requests::Write;
 use crate::requests::keys::key_pattern;
 use crate::requests::protocols::{Nature, Outcome};
 use seaworthy_engine::base::time::Time;
-use seaworthy_engine::engine::report::ExchangeCounts;
-use std::collections::{BTreeMap, BTreeSet};
+use seaworthy_shared_types::server_counts::ExchangeCounts;
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 /// A write that occurs this many times after the last cause is periodic work, and not a repeated job.
@@ -43,54 +43,41 @@ impl<'a> Comparison<'a> {
     pub(super) fn of_jobs(&self, counts: &mut ExchangeCounts) -> Vec<Deviation> {
         let series = self.series();
         let accounts = self.accounts(&series, counts);
-        let marks_of_failure = Vec::from_iter(
-            series.iter().filter(|(_, writes)| self.may_mark_failed_job(writes)).map(|(name, _)| name),
-        );
+        let marks_of_failure = Vec::from_iter(series.iter().filter(|it| self.may_mark_failed_job(it)));
         let mut found = Vec::new();
         for of_service in accounts.chunk_by(|one, other| one.effect.caller == other.effect.caller) {
             counts.note_checked_jobs(&of_service[0].effect.caller);
             if let Some(job) = self.unfinished(of_service) {
-                for (service, (_, label)) in &marks_of_failure {
-                    counts.note_mark_of_failed_job(service, label);
+                for mark in &marks_of_failure {
+                    counts.note_mark_of_failed_job(&mark.first().caller, &mark.first().change.label);
                 }
                 // An application that has marked a job as failed may have left it unfinished on purpose.
                 if marks_of_failure.is_empty() {
                     found.push(job);
                 }
             }
-            let repeated = of_service.iter().filter(|account| account.surplus_at.is_some());
-            found.extend(self.deviation(Effect::RepeatedJob, repeated, |account| account.surplus_at));
+            let repeated = of_service.iter().filter_map(|account| Some((account.surplus_at?, account)));
+            found.extend(self.deviation(Effect::RepeatedJob, repeated.collect()));
         }
         found
     }
 
     /// The account of each background write that has a cause, ordered by service. `counts` receives the writes that have none.
-    fn accounts(
-        &self,
-        series: &BTreeMap<SeriesName<'a>, Series<'a>>,
-        counts: &mut ExchangeCounts,
-    ) -> Vec<Account<'a>> {
-        let rounds = self.calm_rounds();
-        let usual_job_writes = self.usual_job_writes();
-        let causes = Vec::from_iter(
-            series.iter().filter(|(name, _)| !usual_job_writes.contains(name)).map(|(_, writes)| writes),
-        );
+    fn accounts(&self, series: &[Series<'a>], counts: &mut ExchangeCounts) -> Vec<Account<'a>> {
+        let (usual, causes): (Vec<_>, Vec<_>) = series.iter().partition(|it| self.is_usual_job_write(it));
         let mut accounts = Vec::new();
-        for name in self.series_in_background(self.observed.end_of_setup()..usize::MAX) {
-            let effects = &series[&name];
-            let (service, (_, label)) = name;
-            let is_usual = usual_job_writes.contains(&name);
+        for effects in series.iter().filter(|it| self.has_job_write_before(it, usize::MAX)) {
+            let (service, (_, label)) = series_of(effects.first());
+            let is_usual = self.is_usual_job_write(effects);
             let mut account = None;
             if is_usual {
-                account = self.account(effects, &causes, &rounds);
+                account = self.account(effects, &causes);
                 // An upsert is sometimes an insertion and sometimes an update, and only both together follow their cause.
                 if account.is_none() && effects.first().is_to_own_disk() {
-                    let to_same_table =
-                        Series::joined(usual_job_writes.iter().map(|name| &series[name]), effects.first());
-                    account = self.account(&to_same_table, &causes, &rounds);
+                    account = self.account(&Series::joined(&usual, effects.first()), &causes);
                 }
             }
-            let is_shared = is_usual && self.is_shared(effects, &rounds);
+            let is_shared = is_usual && self.is_shared(effects);
             if is_shared {
                 counts.note_shared_write(service, label);
             }
@@ -109,24 +96,20 @@ impl<'a> Comparison<'a> {
     /// Whether workers have done all the work that follows writes like `cause`, as when they also poll for jobs whose message is lost.
     pub(super) fn has_no_open_jobs(&self, cause: &'a Write) -> bool {
         let series = self.series();
-        let rounds = self.calm_rounds();
-        let results = self.usual_job_writes().into_iter().map(|name| &series[&name]);
-        let results = results.filter(|it| it.first().change.nature != Nature::Take);
-        let causes = [&series[&series_of(cause)]];
-        results
-            .filter_map(|it| self.account(it, &causes, &rounds))
-            .any(|account| account.missing_since.is_none())
+        let causes = Vec::from_iter(series.iter().filter(|it| series_of(it.first()) == series_of(cause)));
+        let is_result =
+            |it: &&Series<'a>| self.is_usual_job_write(it) && it.first().change.nature != Nature::Take;
+        let mut accounts = series.iter().filter(is_result).filter_map(|it| self.account(it, &causes));
+        accounts.any(|account| account.missing_since.is_none())
     }
 
-    fn series(&self) -> BTreeMap<SeriesName<'a>, Series<'a>> {
-        let mut series = BTreeMap::<_, Series<'a>>::new();
+    /// All series, ordered by their names.
+    fn series(&self) -> Vec<Series<'a>> {
+        let mut by_name = BTreeMap::<_, Vec<_>>::new();
         for write in self.observed.writes.iter().filter(|write| self.matters(write)) {
-            series.entry(series_of(write)).or_default().writes.push(write);
+            by_name.entry(series_of(write)).or_default().push(write);
         }
-        for of_name in series.values_mut() {
-            of_name.declines = self.declines_in(&of_name.writes);
-        }
-        series
+        by_name.into_values().map(|writes| Series { declines: self.declines_in(&writes), writes }).collect()
     }
 
     /// The refused background calls that were not made again. They count only if the tests cause some without faults.
@@ -147,13 +130,16 @@ impl<'a> Comparison<'a> {
         declines.map(|call| Entry::of_decline(call)).collect()
     }
 
-    fn series_in_background(&self, numbers: Range<usize>) -> BTreeSet<SeriesName<'a>> {
-        self.done_in_background().filter(|write| numbers.contains(&write.number)).map(series_of).collect()
+    /// Whether one of these writes has taken effect in the background, between the first test and the write number `end`.
+    fn has_job_write_before(&self, series: &Series<'a>, end: usize) -> bool {
+        let numbers = self.observed.end_of_setup()..end;
+        let mut done = series.writes.iter().filter(|write| write.outcome == Outcome::Done);
+        done.any(|write| numbers.contains(&write.number) && self.is_in_background(write))
     }
 
-    /// The background writes while the tests run without faults.
-    fn usual_job_writes(&self) -> BTreeSet<SeriesName<'a>> {
-        self.series_in_background(self.observed.end_of_setup()..self.observed.end_of_calm())
+    /// Whether background work makes this write while the tests run without faults.
+    fn is_usual_job_write(&self, series: &Series<'a>) -> bool {
+        self.has_job_write_before(series, self.observed.end_of_calm())
     }
 
     /// A rare background write that only faults bring about may be how the application marks a job as failed.
@@ -167,40 +153,22 @@ impl<'a> Comparison<'a> {
             && !self.is_made_for_requests(series)
     }
 
-    /// The numbers of the writes in each round of tests that has ended before the first fault.
-    fn calm_rounds(&self) -> Vec<Range<usize>> {
-        let Some(calm) = self.observed.calm else { return Vec::new() };
-        let ends = self.observed.rounds.iter().skip(1).chain([&calm.writes]);
-        self.observed
-            .rounds
-            .iter()
-            .zip(ends)
-            .take(calm.rounds)
-            .map(|(start, end)| *start..calm.writes.min(*end))
-            .collect()
-    }
-
     fn is_made_for_requests(&self, series: &Series<'a>) -> bool {
         series.writes.iter().any(|write| !self.is_in_background(write))
     }
 
     /// Whether requests make this background write too, even without faults.
-    fn is_shared(&self, series: &Series<'a>, rounds: &[Range<usize>]) -> bool {
-        let mut calm =
-            series.writes.iter().filter(|write| rounds.iter().any(|it| it.contains(&write.number)));
-        calm.any(|write| !self.is_in_background(write))
+    fn is_shared(&self, series: &Series<'a>) -> bool {
+        let is_calm = |write: &Write| self.observed.calm_rounds.iter().any(|it| it.contains(&write.number));
+        series.writes.iter().any(|write| is_calm(write) && !self.is_in_background(write))
     }
 
     /// Settles `effects` against their cause, which is one of `candidates`. `None` if the rounds without faults show no cause. If they show
     /// several, all must agree that something is wrong.
-    fn account(
-        &self,
-        effects: &Series<'a>,
-        candidates: &[&Series<'a>],
-        rounds: &[Range<usize>],
-    ) -> Option<Account<'a>> {
+    fn account(&self, effects: &Series<'a>, candidates: &[&Series<'a>]) -> Option<Account<'a>> {
+        let rounds = &self.observed.calm_rounds;
         // We sometimes have to guess who made a write. So if requests make it too, it shows a lost job, but no repeated one.
-        let is_shared = self.is_shared(effects, rounds);
+        let is_shared = self.is_shared(effects);
         let effects =
             &effects.only(|write| !is_shared || self.is_in_background(write) || self.is_surplus(write));
         let effect = effects.first();
@@ -273,30 +241,19 @@ impl<'a> Comparison<'a> {
     fn unfinished(&self, accounts: &[Account<'a>]) -> Option<Deviation> {
         let lacks_all_results =
             accounts.iter().all(|account| account.is_on_queue || account.missing_since.is_some());
-        let is_missing = |account: &&Account<'_>| {
-            let may_sum_up = matches!(
-                account.effect.change.nature,
-                Nature::Repeatable | Nature::Rewrite | Nature::Unknown
-            );
-            account.missing_since.is_some() && (lacks_all_results || account.is_on_queue || !may_sum_up)
+        let shows_loss = |account: &&Account<'_>| {
+            let nature = account.effect.change.nature;
+            let may_sum_up = matches!(nature, Nature::Repeatable | Nature::Rewrite | Nature::Unknown);
+            lacks_all_results || account.is_on_queue || !may_sum_up
         };
-        self.deviation(Effect::UnfinishedJob, accounts.iter().filter(is_missing), |account| {
-            account.missing_since
-        })
+        let missing = accounts.iter().filter(shows_loss).filter_map(|it| Some((it.missing_since?, it)));
+        self.deviation(Effect::UnfinishedJob, missing.collect())
     }
 
-    /// Reports the account with the earliest `time_of`, together with the others that have the same cause.
-    fn deviation<'s>(
-        &self,
-        effect: Effect,
-        accounts: impl Iterator<Item = &'s Account<'a>> + Clone,
-        time_of: fn(&Account<'a>) -> Option<Time>,
-    ) -> Option<Deviation>
-    where
-        'a: 's,
-    {
-        let first = accounts.clone().min_by_key(|account| time_of(account))?;
-        let began_at = time_of(first)?;
+    /// Reports the account that has gone wrong first, together with the others that have the same cause.
+    fn deviation(&self, effect: Effect, wrong_since: Vec<(Time, &Account<'a>)>) -> Option<Deviation> {
+        let (began_at, first) = *wrong_since.iter().min_by_key(|(time, _)| *time)?;
+        let accounts = wrong_since.iter().map(|(_, account)| *account);
         let of_job = accounts.filter(|account| series_of(account.cause) == series_of(first.cause));
         let writes = Tally::from_iter(of_job.map(|account| (name_of(account.effect), 1)));
         let cause = &first.cause.change;

@@ -101,7 +101,7 @@ impl<'c, 'a> Repairs<'c, 'a> {
                 .copied()
                 .filter(|write| last_own_number < write.number && began_at <= write.at),
         );
-        let end_of_calm = comparison.observed.calm.map_or(last_own_number, |calm| calm.writes);
+        let end_of_calm = comparison.observed.calm_writes.unwrap_or(last_own_number);
         let is_usual = |write| {
             comparison
                 .done_in_background()
