@@ -84,7 +84,7 @@ fn a_declined_call_finishes_its_job_once() {
         application.work(&["LPOP jobs", "LPOP jobs"]);
         for (card, status) in calls {
             let link = application.work(&[]).charge(*card, *status);
-            application.receive(API, streams(link)[0]);
+            application.receive(API, link);
         }
     };
     for (calls, expected) in [
@@ -123,7 +123,7 @@ fn a_lost_job_is_reported_although_requests_make_its_write_too() {
     application.requests.begin_round();
     application.handle("POST /jobs", &[event, ENQUEUE], 200).work(&[event]).requests.end_calm(false);
     let link = application.links;
-    application.handle("POST /jobs", &[event, ENQUEUE], 200).receive(TESTS, streams(link)[0]);
+    application.handle("POST /jobs", &[event, ENQUEUE], 200).receive(TESTS, link);
     assert_eq!(application.verdict().len(), 1);
 }
 
@@ -131,7 +131,7 @@ fn a_lost_job_is_reported_although_requests_make_its_write_too() {
 fn a_poll_can_take_a_job_that_was_added_after_it_was_sent() {
     let mut application = Application::with_jobs(&["LPOP jobs", "INCRBY total 1"]);
     let poll = application.work(&[]).call("LPOP jobs");
-    application.handle("POST /jobs", &[ENQUEUE], 200).complete(poll);
+    application.handle("POST /jobs", &[ENQUEUE], 200).complete(API, poll);
     assert!(application.work(&["INCRBY total 1"]).verdict().is_empty());
 }
 
@@ -172,8 +172,8 @@ fn background_work_doubles_a_call_only_if_it_has_the_same_content() {
         let mut application = Application::default();
         let request = application.begin("POST /orders");
         let link = application.charge(1, 200);
-        application.receive(API, streams(link)[0]);
-        application.answer(request, 200);
+        application.receive(API, link);
+        application.answer(API, request, 200);
         application.begin("POST /orders");
         application.charge(2, 200);
         application.requests.on_end_of(Time::ZERO, party(API));

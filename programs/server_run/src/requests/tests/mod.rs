@@ -14,7 +14,8 @@ const ORDER: [&str; 3] = ["HSET order:1 a 1", "DECR stock", "RPUSH jobs 1"];
 
 const ENQUEUE: &str = "RPUSH jobs 1";
 
-/// An API between its tests and Redis. Each request and each command has its own connection.
+/// An API between its tests and Redis. Each request and each command has its own connection, whose number is also
+/// the number of its stream at both ends.
 #[derive(Default)]
 struct Application {
     requests: Requests,
@@ -29,15 +30,8 @@ fn host(number: u64) -> HostId {
 }
 
 fn party(node: u64) -> Party {
-    Party {
-        host: host(node),
-        service: [None, Some("api"), Some("redis"), Some("bank")][node as usize - 1].map(Rc::from),
-    }
-}
-
-/// The streams of a connection, at its caller and at its callee.
-fn streams(link: usize) -> [u64; 2] {
-    [2 * link as u64 + 1, 2 * link as u64 + 2]
+    let service = [None, Some("api"), Some("redis"), Some("bank")][node as usize - 1];
+    Party { host: host(node), service: service.map(Rc::from) }
 }
 
 impl Application {
@@ -45,16 +39,15 @@ impl Application {
     fn send(&mut self, [from, to]: [u64; 2], data: &str) -> usize {
         let link = self.links;
         self.links += 1;
-        self.requests.on_connect(
-            self.now,
-            link,
-            streams(link)[0],
-            [party(from), party(to)],
-            6379 * u16::from(to == REDIS),
-        );
-        self.requests.on_accept(host(to), streams(link)[1], link);
-        self.requests.on_send(self.now, host(from), streams(link)[0], data.as_bytes(), true);
+        let port = if to == REDIS { 6379 } else { 0 };
+        self.requests.on_connect(self.now, link, link as u64, [party(from), party(to)], port);
+        self.requests.on_accept(host(to), link as u64, link);
+        self.send_on(from, link, data);
         link
+    }
+
+    fn send_on(&mut self, node: u64, link: usize, data: &str) {
+        self.requests.on_send(self.now, host(node), link as u64, data.as_bytes(), true);
     }
 
     fn step(&mut self, node: u64, event: HostEvent) {
@@ -62,14 +55,14 @@ impl Application {
         self.requests.on_event(self.now, host(node), &event, &|link| Some(link as u64));
     }
 
-    fn receive(&mut self, node: u64, stream: u64) {
-        self.step(node, HostEvent::Received { stream, data: Vec::new() });
+    fn receive(&mut self, node: u64, link: usize) {
+        self.step(node, HostEvent::Received { stream: link as u64, data: Vec::new() });
     }
 
     fn begin(&mut self, request: &str) -> usize {
         self.requests.end_step();
         let link = self.send([TESTS, API], &format!("{request} HTTP/1.1\r\n\r\n"));
-        self.receive(API, streams(link)[1]);
+        self.receive(API, link);
         link
     }
 
@@ -77,62 +70,59 @@ impl Application {
         self.send([API, REDIS], &format!("{command}\r\n"))
     }
 
-    fn complete(&mut self, link: usize) {
-        self.receive(REDIS, streams(link)[1]);
-        let reply = format!(":{}\r\n", self.reply.max(1));
-        self.requests.on_send(self.now, host(REDIS), streams(link)[1], reply.as_bytes(), true);
-        self.receive(API, streams(link)[0]);
+    fn serve_at_redis(&mut self, link: usize) {
+        self.receive(REDIS, link);
+        self.send_on(REDIS, link, &format!(":{}\r\n", self.reply.max(1)));
+    }
+
+    fn complete(&mut self, caller: u64, link: usize) {
+        self.serve_at_redis(link);
+        self.receive(caller, link);
     }
 
     /// A command is lost if it begins with `!`, gets no reply if it begins with `?`, and loses its reply if it begins with `~`.
     fn execute(&mut self, commands: &[&str]) {
         for command in commands {
             let link = self.call(command.trim_start_matches(['!', '?', '~']));
-            if command.starts_with(['?', '~']) {
-                self.receive(REDIS, streams(link)[1]);
-            }
-            if command.starts_with('~') {
-                self.requests.on_send(self.now, host(REDIS), streams(link)[1], b":1\r\n", true);
-            }
-            match command.starts_with(['!', '?', '~']) {
-                true => {
-                    self.step(API, HostEvent::Failed { stream: streams(link)[0], error: StreamError::Reset })
+            match command.as_bytes()[0] {
+                b'!' => {}
+                b'?' => self.receive(REDIS, link),
+                b'~' => self.serve_at_redis(link),
+                _ => {
+                    self.complete(API, link);
+                    continue;
                 }
-                false => self.complete(link),
             }
+            self.step(API, HostEvent::Failed { stream: link as u64, error: StreamError::Reset });
         }
     }
 
-    fn answer(&mut self, link: usize, status: u16) {
-        let reply = format!("HTTP/1.1 {status} X\r\n\r\n");
-        self.requests.on_send(self.now, host(API), streams(link)[1], reply.as_bytes(), true);
+    fn answer(&mut self, service: u64, link: usize, status: u16) {
+        self.send_on(service, link, &format!("HTTP/1.1 {status} X\r\n\r\n"));
     }
 
     fn handle(&mut self, request: &str, commands: &[&str], status: u16) -> &mut Self {
         let link = self.begin(request);
         self.execute(commands);
-        self.answer(link, status);
+        self.answer(API, link, status);
         self
     }
 
     /// Calls the bank, which counts the charge if it accepts it. The body follows the headers, and the reply is still on its way.
     fn charge(&mut self, card: u64, status: u16) -> usize {
         let link = self.send([API, BANK], "POST /charges HTTP/1.1\r\n\r\n");
-        self.requests.on_send(self.now, host(API), streams(link)[0], card.to_string().as_bytes(), true);
+        self.send_on(API, link, &card.to_string());
         self.serve_at_bank(link, status == 200, status);
         link
     }
 
     fn serve_at_bank(&mut self, link: usize, stores: bool, status: u16) {
-        self.receive(BANK, streams(link)[1]);
+        self.receive(BANK, link);
         if stores {
             let write = self.send([BANK, REDIS], "INCR charges\r\n");
-            self.receive(REDIS, streams(write)[1]);
-            self.requests.on_send(self.now, host(REDIS), streams(write)[1], b":1\r\n", true);
-            self.receive(BANK, streams(write)[0]);
+            self.complete(BANK, write);
         }
-        let reply = format!("HTTP/1.1 {status} X\r\n\r\n");
-        self.requests.on_send(self.now, host(BANK), streams(link)[1], reply.as_bytes(), true);
+        self.answer(BANK, link, status);
     }
 
     fn with_one_order() -> Self {
@@ -173,23 +163,29 @@ impl Application {
     }
 }
 
+/// Each row has the commands of a second order, which then replies with `status`, and what is reported about it.
+#[track_caller]
+fn assert_second_orders(status: u16, table: &[(&[&str], Option<&str>)]) {
+    for (commands, expected) in table {
+        let verdict = Application::with_one_order().handle("POST /orders/2", commands, status).verdict();
+        let expected = expected.map(|it| format!("POST /orders/#: {it}"));
+        assert_eq!(verdict, expected.as_slice(), "{commands:?}");
+    }
+}
+
 #[test]
 fn a_failed_request_is_half_done_only_if_one_write_is_certainly_made_and_another_certainly_not() {
     let [insert, take, _] = ORDER;
-    for (commands, missing) in [
-        (&[insert, "!DECR stock"][..], Some("DECR stock, RPUSH jobs")),
-        (&[insert, "?DECR stock"], Some("RPUSH jobs")),
-        (&["!HSET order:2 a 1"], None),
-        (&[insert, take, "?RPUSH jobs 2"], None),
-        (&[insert, "!DECR stock", "DEL order:1"], None),
-    ] {
-        let verdict = Application::with_one_order().handle("POST /orders/2", commands, 500).verdict();
-        assert_eq!(
-            verdict,
-            Vec::from_iter(missing.map(|it| format!("POST /orders/#: {it}"))),
-            "{commands:?}"
-        );
-    }
+    assert_second_orders(
+        500,
+        &[
+            (&[insert, "!DECR stock"], Some("DECR stock, RPUSH jobs")),
+            (&[insert, "?DECR stock"], Some("RPUSH jobs")),
+            (&["!HSET order:2 a 1"], None),
+            (&[insert, take, "?RPUSH jobs 2"], None),
+            (&[insert, "!DECR stock", "DEL order:1"], None),
+        ],
+    );
 }
 
 #[test]
@@ -199,7 +195,7 @@ fn each_call_belongs_to_the_request_whose_packet_caused_it() {
     let of_order = application.call(ORDER[0]);
     application.begin("POST /notes");
     application.call("GET notes");
-    application.complete(of_order);
+    application.complete(API, of_order);
     application.execute(&ORDER[1..2]);
     application.requests.on_end_of(Time::ZERO, party(API));
     assert_eq!(application.verdict(), ["POST /orders/#: RPUSH jobs"]);
@@ -212,18 +208,15 @@ fn a_request_goes_on_after_a_sleep() {
     application.execute(&ORDER[..1]);
     application.requests.end_step();
     application.execute(&ORDER[1..2]);
-    application.answer(link, 500);
+    application.answer(API, link, 500);
     assert_eq!(application.verdict(), ["POST /orders/#: RPUSH jobs"]);
 }
 
 #[test]
 fn a_write_that_every_kind_of_request_makes_is_ignored() {
     let mut application = Application::default();
-    application.handle("GET /orders", &["INCR visits"], 200).handle(
-        "POST /notes",
-        &["INCR visits", "SADD notes 1"],
-        200,
-    );
+    application.handle("GET /orders", &["INCR visits"], 200);
+    application.handle("POST /notes", &["INCR visits", "SADD notes 1"], 200);
     assert!(application.handle("POST /notes", &["INCR visits", "!SADD notes 2"], 500).verdict().is_empty());
 }
 
@@ -260,7 +253,7 @@ fn what_cannot_be_judged_is_reported() {
     let mut application = Application::default();
     application.handle("POST /orders", &ORDER[..1], 500).begin("POST /notes");
     let link = application.send([API, REDIS], "\x16\x03\x01");
-    application.complete(link);
+    application.complete(API, link);
     assert!(application.verdict().is_empty());
     let counts = &application.requests.counts;
     let spared = Vec::from_iter(counts.kinds.iter().filter(|(_, kind)| !kind.was_interrupted));
@@ -277,11 +270,11 @@ fn a_request_that_says_goodbye_on_its_connections_is_still_an_example_of_success
     let request = application.begin("POST /orders/1");
     for command in ORDER {
         let link = application.call(command);
-        application.complete(link);
-        application.requests.on_send(Time::ZERO, host(API), streams(link)[0], b"QUIT\r\n", true);
-        application.requests.on_close(Time::ZERO, host(API), streams(link)[0]);
+        application.complete(API, link);
+        application.send_on(API, link, "QUIT\r\n");
+        application.requests.on_close(Time::ZERO, host(API), link as u64);
     }
-    application.answer(request, 200);
+    application.answer(API, request, 200);
     let verdict = application.handle("POST /orders/2", &[ORDER[0], "?DECR stock"], 500).verdict();
     assert_eq!(verdict, ["POST /orders/#: RPUSH jobs"]);
 }
@@ -297,9 +290,9 @@ fn a_call_is_a_read_only_if_its_callee_stores_nothing_for_it() {
             let request = application.begin("POST /orders");
             let link = application.send([API, BANK], &format!("POST /{path} HTTP/1.1\r\n\r\n"));
             application.serve_at_bank(link, stores, status);
-            application.receive(API, streams(link)[0]);
+            application.receive(API, link);
             application.execute(&[last]);
-            application.answer(request, answer);
+            application.answer(API, request, answer);
         }
         assert_eq!(application.verdict().len(), usize::from(is_write), "{path}");
     }
@@ -308,22 +301,18 @@ fn a_call_is_a_read_only_if_its_callee_stores_nothing_for_it() {
 #[test]
 fn a_successful_request_must_make_each_write_once() {
     let [insert, take, push] = ORDER;
-    for (commands, expected) in [
-        (&[insert, "!DECR stock", push][..], Some("Missing DECR stock")),
-        (&[insert, "!DECR stock", take, push], None),
-        (&[insert, "~DECR stock", take, push], Some("Doubled DECR stock")),
-        (&[insert, "?DECR stock", take, push], None),
-        (&["~HSET order:1 a 1", insert, take, push], None),
-        (&[insert, "!DECR stock", "SADD later 1", push], None),
-        (&[insert, push], None),
-    ] {
-        let verdict = Application::with_one_order().handle("POST /orders/2", commands, 200).verdict();
-        assert_eq!(
-            verdict,
-            Vec::from_iter(expected.map(|it| format!("POST /orders/#: {it}"))),
-            "{commands:?}"
-        );
-    }
+    assert_second_orders(
+        200,
+        &[
+            (&[insert, "!DECR stock", push], Some("Missing DECR stock")),
+            (&[insert, "!DECR stock", take, push], None),
+            (&[insert, "~DECR stock", take, push], Some("Doubled DECR stock")),
+            (&[insert, "?DECR stock", take, push], None),
+            (&["~HSET order:1 a 1", insert, take, push], None),
+            (&[insert, "!DECR stock", "SADD later 1", push], None),
+            (&[insert, push], None),
+        ],
+    );
 }
 
 #[test]
@@ -339,11 +328,8 @@ fn a_doubled_write_stays_doubled_if_its_store_ends_later() {
 fn a_key_that_expires_soon_needs_no_removal() {
     for (fill, is_missed) in [("SET price:1 5 EX 30", false), ("SETEX price:1 86400 5", true)] {
         let mut application = Application::default();
-        application.handle("GET /prices/1", &[fill], 200).handle(
-            "PUT /prices/1",
-            &["HSET item:1 a 1", "DEL price:1"],
-            200,
-        );
+        application.handle("GET /prices/1", &[fill], 200);
+        application.handle("PUT /prices/1", &["HSET item:1 a 1", "DEL price:1"], 200);
         application.handle("PUT /prices/2", &["HSET item:2 a 1", "!DEL price:2"], 200);
         assert_eq!(application.verdict().len(), usize::from(is_missed), "{fill}");
     }
@@ -372,7 +358,7 @@ fn a_request_that_cannot_even_resolve_a_name_is_no_example_of_success() {
 fn a_request_whose_body_follows_its_headers_is_one_write() {
     let mut application = Application::default();
     let link = application.send([TESTS, API], "POST /orders HTTP/1.1\r\n\r\n");
-    application.requests.on_send(Time::ZERO, host(TESTS), streams(link)[0], b"{}", true);
+    application.send_on(TESTS, link, "{}");
     let outcomes = Vec::from_iter(application.requests.writes.iter().map(|write| write.outcome));
     assert_eq!(outcomes, [Outcome::Superseded, Outcome::Sent]);
 }
@@ -407,11 +393,8 @@ fn a_counter_whose_value_is_passed_on_hands_out_ids() {
 fn one_write_repairs_one_request_unless_it_carries_the_values_of_both() {
     for (repair, unrepaired) in [("RPUSH jobs 1", 1), ("RPUSH jobs x7001,x7002", 0)] {
         let mut application = Application::with_one_order();
-        application.handle("POST /orders/x7001", &ORDER[..2], 500).handle(
-            "POST /orders/x7002",
-            &ORDER[..2],
-            500,
-        );
+        application.handle("POST /orders/x7001", &ORDER[..2], 500);
+        application.handle("POST /orders/x7002", &ORDER[..2], 500);
         assert_eq!(application.work(&[repair]).verdict().len(), unrepaired, "{repair}");
     }
 }
