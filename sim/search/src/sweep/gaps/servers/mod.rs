@@ -96,7 +96,10 @@ pub(super) fn routine_gaps(activity: &Activity) -> impl Iterator<Item = Gap> {
 pub fn gap_of_readiness(activity: &Activity) -> Option<Gap> {
     let failure = activity.unready_nodes.values().next()?;
     Some(Gap {
-        what: format!("the `ready` command never succeeded on {}", node_names(activity, activity: &Activity.unready_nodes)),
+        what: format!(
+            "the `ready` command never succeeded on {}",
+            node_names(activity, &activity.unready_nodes)
+        ),
         remedy: format!("It {}", printable(failure, FAILURE_MAX)),
     })
 }
