@@ -9,7 +9,7 @@ use seaworthy_engine::base::control_runs::suite_control::SuiteCourse;
 use seaworthy_engine::base::execution::internal_error;
 use seaworthy_engine::base::property::{Property, Violation};
 use seaworthy_engine::engine::judging::LastRequests;
-use seaworthy_engine::engine::report::{FoundViolation, Reached, RunReport};
+use seaworthy_engine::engine::report::{FoundViolation, RunReport, RunStatistics};
 use seaworthy_engine::engine::trace::Recording;
 use seaworthy_engine::engine::world::{StepResult, Stop};
 use seaworthy_engine::interface::replica::Replica;
@@ -83,7 +83,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         requests
     }
 
-    fn add_marks(&mut self, reached: &mut Reached) {
+    fn add_marks(&mut self, reached: &mut RunStatistics) {
         if let Some(count) = reached.marks.get_mut(FINISHED) {
             *count = 1.min(*count);
         }
@@ -93,7 +93,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
     }
 
-    fn add_ends_of_programs(&mut self, reached: &mut Reached) {
+    fn add_ends_of_programs(&mut self, reached: &mut RunStatistics) {
         reached.excused_ends = self.judge().0.take_excused_ends();
         let servers = &mut self.world.nodes;
         let done =

@@ -1,7 +1,7 @@
 //! Checks that a sweep reached the coverage marks that its test requires.
 
 use seaworthy_engine::base::text::nearest_name::nearest;
-use seaworthy_engine::engine::report::Reached;
+use seaworthy_engine::engine::report::RunStatistics;
 use seaworthy_engine::scenarios::message_wording::quoted;
 
 /// The marks that at least one run must reach.
@@ -14,7 +14,7 @@ pub(super) struct DemandedMarks {
 
 impl DemandedMarks {
     /// Checks the counts of a whole sweep. The error is the message for the test.
-    pub(super) fn check(&self, declared: &[&str], reached: &Reached) -> Result<(), String> {
+    pub(super) fn check(&self, declared: &[&str], reached: &RunStatistics) -> Result<(), String> {
         if self.all && declared.is_empty() {
             return Err("all marks are required, but `Replica::MARKS` declares none".to_owned());
         }
@@ -44,7 +44,7 @@ mod tests {
 
     #[test]
     fn each_missing_mark_is_named_once_with_the_nearest_name() {
-        let mut reached = Reached::default();
+        let mut reached = RunStatistics::default();
         reached.marks.insert("retry".to_owned(), 2);
         let check = |names: &[&str], all, declared: &[&str]| {
             let names = names.iter().map(|name| (*name).to_owned()).collect();

@@ -35,7 +35,7 @@ const OBJECTS: &[Section] = &[
     section(
         "Runs and sweeps",
         &[
-            "sim/engine/src/engine/report/reached.rs::Reached",
+            "sim/engine/src/engine/report/run_statistics.rs::RunStatistics",
             "sim/engine/src/engine/report/not_judged.rs::NotJudged",
             "sim/engine/src/engine/report/suspects.rs::Suspects",
         ],

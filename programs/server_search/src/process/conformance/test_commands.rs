@@ -3,7 +3,7 @@
 use super::CheckResult;
 use crate::scenarios::suite::{Suite, SuiteScenarios, TestCommand, as_on_one_machine};
 use seaworthy_engine::base::time::Span;
-use seaworthy_engine::engine::report::Reached;
+use seaworthy_engine::engine::report::RunStatistics;
 use seaworthy_engine::scenarios::Scenario;
 use seaworthy_engine::scenarios::model::SharedStart;
 use seaworthy_log_parsers::printable;
@@ -21,7 +21,7 @@ const DRIVING_TIME: Span = Span::seconds(5);
 /// Reports a result for each command under its own name, and adds what its run reached to `reached`.
 pub(super) fn check(
     simulator: &Simulator,
-    reached: &mut Reached,
+    reached: &mut RunStatistics,
     report: &mut dyn FnMut(&'static str, CheckResult),
 ) {
     let Some(suite) = simulator.system().suite() else { return };

@@ -6,13 +6,13 @@ use crate::sweep::results::checks::Checks;
 use crate::sweep::{Source, Summary};
 use seaworthy_engine::base::declarations::missing_checks::MissingChecks;
 use seaworthy_engine::base::fault::FAULT_KINDS;
-use seaworthy_engine::engine::report::{Reached, RunReport};
+use seaworthy_engine::engine::report::{RunReport, RunStatistics};
 
 impl Summary {
     /// Registers the marks and fault points that `system` declares, so that unreached ones appear with a count of 0.
     /// This also records which properties the system checks.
     pub fn declare(&mut self, system: &SystemDescription) {
-        self.reached.add(&Reached::declared(system.marks, system.fault_points));
+        self.reached.add(&RunStatistics::declared(system.marks, system.fault_points));
         let has_late_messages = self.scenarios.iter().any(|figures| figures.scenario == LATE_MESSAGES.name);
         let late_message_pairs = has_late_messages.then(|| late_messages::pairs(system));
         let may_miss_message_kinds = has_late_messages && late_messages::may_miss_kinds(system);

@@ -6,7 +6,7 @@ use super::earlier_runs::EarlierRuns;
 use crate::protocol_coverage::Coverage;
 use crate::scenarios::SystemDescription;
 use crate::sweep::{Batch, KnownCause, PlannedBatch, ScenarioFigures, Shard, Summary, Tally, UndecidedRun};
-use seaworthy_engine::engine::report::{Fingerprint, Reached};
+use seaworthy_engine::engine::report::{Fingerprint, RunStatistics};
 use seaworthy_engine::scenarios::Unused;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -16,7 +16,7 @@ use std::time::Duration;
 #[derive(Serialize, Deserialize)]
 pub struct StoredSummary {
     tally: ExactTally,
-    reached: Reached,
+    reached: RunStatistics,
     coverage: Option<Coverage>,
     scenarios: Vec<StoredFigures>,
     undecided: Vec<UndecidedRun>,
@@ -50,11 +50,11 @@ struct ExactTally {
 }
 
 impl StoredSummary {
-    /// Captures a summary. Fails if JSON would lose part of [`Reached`], some of whose fields are not serialized
+    /// Captures a summary. Fails if JSON would lose part of [`RunStatistics`], some of whose fields are not serialized
     /// because they should stay empty in a sum.
     pub fn of(summary: &Summary) -> Result<Self, String> {
-        let read_back =
-            serde_json::to_vec(&summary.reached).and_then(|json| serde_json::from_slice::<Reached>(&json));
+        let read_back = serde_json::to_vec(&summary.reached)
+            .and_then(|json| serde_json::from_slice::<RunStatistics>(&json));
         let reached = match read_back {
             Ok(reached) if reached == summary.reached => reached,
             _ => return Err("some of its counts cannot be stored, which is a bug in Seaworthy".to_owned()),

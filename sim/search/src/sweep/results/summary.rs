@@ -11,7 +11,8 @@ use crate::sweep::{Batch, Failure, KnownCause, Outcome, Shard, Speed, replay_com
 use seaworthy_engine::base::collections::shared_sort::tree_of;
 use seaworthy_engine::base::fault::counted_faults::injected_faults;
 use seaworthy_engine::engine::report::{
-    Cutoff, Fingerprint, Gap, MessageCounts, OperationCounts, Reached, RunReport, SCHEMA_VERSION, Verdict,
+    Cutoff, Fingerprint, Gap, MessageCounts, OperationCounts, RunReport, RunStatistics, SCHEMA_VERSION,
+    Verdict,
 };
 use seaworthy_engine::engine::trace;
 use seaworthy_engine::scenarios::Unused;
@@ -37,7 +38,7 @@ pub struct Summary {
     pub tally: Tally,
     /// The counts of marks and fault points over all scenarios.
     #[serde(flatten)]
-    pub reached: Reached,
+    pub reached: RunStatistics,
     /// Number of different runs.
     pub distinct_fingerprints: usize,
     /// A hash of all the runs' fingerprints, in order. Sweeps of the same seeds produce the same hash on any machine,
@@ -227,7 +228,7 @@ impl Summary {
             shard: None,
             interrupted: false,
             tally: Tally::default(),
-            reached: Reached::default(),
+            reached: RunStatistics::default(),
             distinct_fingerprints: 0,
             fingerprint: Fingerprint(hasher.value()),
             speed: Speed::default(),

@@ -4,7 +4,7 @@ use super::observed::ObservedRecord;
 use crate::protocol_coverage::Coverage;
 use crate::sweep::{Failure, KnownCause, ScenarioFigures, Shard, Speed, Summary, Tally, UndecidedRun};
 use seaworthy_engine::base::fault::counted_faults::injected_faults;
-use seaworthy_engine::engine::report::{Conclusion, Fingerprint, Gap, Reached};
+use seaworthy_engine::engine::report::{Conclusion, Fingerprint, Gap, RunStatistics};
 use serde::{Serialize, Serializer};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -30,7 +30,7 @@ struct SummaryRecord<'a> {
     /// The number of faults, without their effects, repairs and settings.
     injected_faults: u64,
     #[serde(flatten)]
-    reached: &'a Reached,
+    reached: &'a RunStatistics,
     /// The number of distinct runs.
     distinct_fingerprints: usize,
     /// A hash of all runs.

@@ -3,7 +3,7 @@
 use seaworthy_engine::base::excuse::Excuse;
 use seaworthy_engine::base::property::Property;
 use seaworthy_engine::base::text::short_text::{counted, first_items, grouped};
-use seaworthy_engine::engine::report::{ANSWER_PROPERTIES, Extent, Gap, NotJudged, Reached};
+use seaworthy_engine::engine::report::{ANSWER_PROPERTIES, Extent, Gap, NotJudged, RunStatistics};
 use seaworthy_log_parsers::printable;
 use seaworthy_shared_types::server_counts::test_counts::NEEDS_DRIVER;
 use seaworthy_shared_types::server_counts::{Activity, SdkUse, TestCounts};
@@ -25,7 +25,7 @@ const TEST_NAME_MAX: usize = 100;
 const NAMES_WIDTH: usize = 400;
 
 /// Lists what a search of `runs` runs left unexercised, the most important first.
-pub(super) fn unexercised_in_search(reached: &Reached, runs: u64) -> Vec<Gap> {
+pub(super) fn unexercised_in_search(reached: &RunStatistics, runs: u64) -> Vec<Gap> {
     let mut gaps = reached.test_counts().map_or_else(Vec::new, unexercised_tests);
     if gaps.is_empty() {
         gaps.extend(reached.gap_of_nothing_checked());

@@ -9,7 +9,7 @@ use seaworthy_engine::base::execution::catch_panic::catch_panic;
 use seaworthy_engine::base::property::Property;
 use seaworthy_engine::base::text::program::program;
 use seaworthy_engine::base::text::safe_text::{path_argument, shell_quoted};
-use seaworthy_engine::engine::report::Reached;
+use seaworthy_engine::engine::report::RunStatistics;
 use seaworthy_shared_types::server_counts::HiddenFailure;
 use std::collections::BTreeMap;
 
@@ -18,14 +18,14 @@ const REPETITIONS_MAX: usize = 16;
 
 /// Repeats a run with more and more assertions disabled, and returns what it reaches and violates only then. Returns
 /// `None` if the run did not end at an SDK's assertion.
-pub fn behind_assertion(simulator: &Simulator, source: &Source, first: &Outcome) -> Option<Reached> {
+pub fn behind_assertion(simulator: &Simulator, source: &Source, first: &Outcome) -> Option<RunStatistics> {
     let Outcome::Finished(report) = first else { return None };
     let mut violated = false_assertion(first)?;
     let mut simulator = simulator.clone();
     let seed = report.seed;
     let mut command = format!("{} run {} --seed {seed}", program(), path_argument(source.argument()));
     let mut failures = BTreeMap::new();
-    let mut newly_reached = Reached::default();
+    let mut newly_reached = RunStatistics::default();
     let mut last_reached = report.reached.clone();
     let mut is_unfinished = false;
     for repetition in 1..=REPETITIONS_MAX {

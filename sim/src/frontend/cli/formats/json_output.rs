@@ -6,7 +6,7 @@ use seaworthy_engine::base::declarations::missing_checks::MissingChecks;
 use seaworthy_engine::base::fault::counted_faults::injected_faults;
 use seaworthy_engine::base::text::safe_text::portable_path;
 use seaworthy_engine::engine::report::{
-    Conclusion, FoundViolation, Gap, Reached, RunRecord, RunReport, SCHEMA_VERSION, Verdict,
+    Conclusion, FoundViolation, Gap, RunRecord, RunReport, RunStatistics, SCHEMA_VERSION, Verdict,
 };
 use seaworthy_engine::engine::trace::TraceLine;
 use seaworthy_search::injected_bug_search::detection_study::Study;
@@ -79,7 +79,7 @@ pub(crate) struct RunObject<'a> {
     /// The number of faults, without their effects, repairs and settings. Text output and pages show this number.
     injected_faults: u64,
     #[serde(flatten)]
-    reached: &'a Reached,
+    reached: &'a RunStatistics,
     /// The items under "Not tested", each with the keys `what` and `remedy`. Both are sentences for people, so their wording
     /// may change.
     #[serde(skip_serializing_if = "Vec::is_empty")]

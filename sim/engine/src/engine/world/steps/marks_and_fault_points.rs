@@ -4,7 +4,7 @@ use super::{Nodes, World};
 use crate::base::collections::shared_sort::tree_of;
 use crate::base::randomness::Stream;
 use crate::base::time::Time;
-use crate::engine::report::Reached;
+use crate::engine::report::RunStatistics;
 use crate::interface::custom_property::ActiveFault;
 use crate::interface::replica::{MarkOrFiring, Replica, Trigger};
 use crate::scenarios::scalar::Ppm;
@@ -77,7 +77,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     }
 
     /// Takes the counts at the end of the run.
-    pub(crate) fn take_reached(&mut self) -> Reached {
+    pub(crate) fn take_reached(&mut self) -> RunStatistics {
         let (judge, run) = self.judge();
         let unused = judge.scenario_use.take_unused(&run);
         let nothing_checked = judge.has_checked_nothing(&run);
@@ -85,7 +85,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         let suspects = judge.take_suspects();
         let marks = std::mem::take(&mut self.effects.marks).into_counts();
         let points = self.effects.fault_points.points.iter();
-        Reached {
+        RunStatistics {
             nothing_checked,
             fault_points_asked: tree_of(
                 points.clone().map(|point| (point.name.clone(), point.asked.iter().sum())),
@@ -95,7 +95,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
             unused,
             ignored_campaigns,
             suspects,
-            ..Reached::default()
+            ..RunStatistics::default()
         }
     }
 }

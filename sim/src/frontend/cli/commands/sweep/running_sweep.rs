@@ -14,7 +14,7 @@ use crate::frontend::cli::terminal::output::{UNSURE, note, stderr_line};
 use crate::frontend::cli::{Error, Output, threads};
 use crate::frontend::counted_failure;
 use seaworthy_engine::base::execution::interruption::{end_started_runs, has_ended_a_run};
-use seaworthy_engine::engine::report::{Reached, RunReport, Suspect};
+use seaworthy_engine::engine::report::{RunReport, RunStatistics, Suspect};
 use seaworthy_engine::engine::world::ProcessUse;
 use seaworthy_engine::scenarios::Scenario;
 use seaworthy_search::output::artifact::long_runs::WHOLE_HISTORY;
@@ -73,7 +73,7 @@ pub(super) struct EndedRun {
     coverage: Option<Coverage>,
     features: RunFeatures,
     /// See [`behind_assertion`].
-    reached_behind_assertion: Option<Reached>,
+    reached_behind_assertion: Option<RunStatistics>,
     /// Whether the end of the sweep may have cut short one of the repetitions that add to this run.
     may_be_cut_short: bool,
 }

@@ -3,7 +3,7 @@
 use crate::frontend::cli::description::{Block, Cell, Column, Item, Medium, Section, Table, Tone, counted};
 use seaworthy_engine::base::collections::shared_sort::SharedSort;
 use seaworthy_engine::base::text::short_text::grouped;
-use seaworthy_engine::engine::report::Reached;
+use seaworthy_engine::engine::report::RunStatistics;
 use seaworthy_log_parsers::printable;
 use seaworthy_search::sweep::{CheckResult, Summary};
 use seaworthy_shared_types::server_counts::TestCounts;
@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The maximum length of a test command's name in a sentence, in characters.
 const NAME_MAX: usize = 100;
 
-pub(crate) fn tests_of_run(reached: &Reached) -> Section {
+pub(crate) fn tests_of_run(reached: &RunStatistics) -> Section {
     let Some(tests) = reached.test_counts() else { return Section::default() };
     Section::new("tests", "Test commands", [suite(tests), successes(tests)])
 }
@@ -87,7 +87,7 @@ fn results(tests: &TestCounts, checks: &[CheckResult<'_>]) -> Block {
 }
 
 /// The process exits that did not count as violations, starting with the most frequent.
-pub(crate) fn excused_exits(reached: &Reached) -> Section {
+pub(crate) fn excused_exits(reached: &RunStatistics) -> Section {
     let mut exits = Vec::from_iter(reached.excused_ends.iter());
     exits.sort_shared_by_key(|(.., count)| u64::MAX - count);
     let items = exits.into_iter().map(|(excuse, place, count)| Item {
@@ -98,7 +98,7 @@ pub(crate) fn excused_exits(reached: &Reached) -> Section {
     Section::new("exits", "Excused process exits", [Block::list(items).label("excused process exits:")])
 }
 
-pub(crate) fn faults_of_services(reached: &Reached) -> Section {
+pub(crate) fn faults_of_services(reached: &RunStatistics) -> Section {
     const LEGEND: &str = "A link fault counts for both ends of the link. The table leaves out network-wide faults, stalls, \
                           and slow, full or damaged disks.";
     let Some(activity) = &reached.activity else { return Section::default() };

@@ -1,13 +1,15 @@
 //! The report section that lists the marks, fault points and assertions that runs reached.
 
 use crate::frontend::cli::description::{Block, Medium, Notation, Section};
-use seaworthy_engine::engine::report::Reached;
+use seaworthy_engine::engine::report::RunStatistics;
 use seaworthy_search::sweep::MARK_OF_HOST;
 use std::collections::BTreeMap;
 
 const TITLE: &str = "Marks and fault points";
 
-pub(crate) fn of_sweep(Reached { marks, fault_points_fired: points, sdk, .. }: &Reached) -> Section {
+pub(crate) fn of_sweep(
+    RunStatistics { marks, fault_points_fired: points, sdk, .. }: &RunStatistics,
+) -> Section {
     let mut blocks = Vec::new();
     if marks.is_empty() {
         let text = "The system declares no marks. Marks count how often rare code paths are reached.";
@@ -27,7 +29,7 @@ pub(crate) fn of_sweep(Reached { marks, fault_points_fired: points, sdk, .. }: &
     Section::new("marks", TITLE, blocks)
 }
 
-pub(crate) fn of_run(Reached { marks, fault_points_fired: points, .. }: &Reached) -> Section {
+pub(crate) fn of_run(RunStatistics { marks, fault_points_fired: points, .. }: &RunStatistics) -> Section {
     let mut blocks = vec![reached(points).label("fired"), reached(marks).label("marks")];
     // These marks come from the simulated host rather than from the user's code, so they need an explanation.
     if marks.keys().any(|name| name.starts_with(MARK_OF_HOST)) {

@@ -1,7 +1,7 @@
 use super::*;
 use crate::frontend::cli::description::sections::{cost, marks};
 use crate::frontend::cli::terminal::output::tests::printed;
-use seaworthy_engine::engine::report::Reached;
+use seaworthy_engine::engine::report::RunStatistics;
 use seaworthy_search::simulator::cpu_part::CpuPart;
 
 #[test]
@@ -17,7 +17,7 @@ fn only_a_part_with_more_than_half_of_the_cpu_time_gets_advice() {
 
 #[test]
 fn a_list_that_is_cut_says_what_shows_the_rest() {
-    let mut reached = Reached::default();
+    let mut reached = RunStatistics::default();
     reached
         .marks
         .extend([("a", 1), ("b", 0), ("c\nd", 2), ("e", 3)].map(|(name, count)| (name.to_owned(), count)));

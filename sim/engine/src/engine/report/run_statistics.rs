@@ -21,7 +21,7 @@ const RUNS_PER_IGNORED_CAMPAIGN: u64 = 20;
 /// reached. A sweep's counts also include the other declared names, with a count of 0.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
-pub struct Reached {
+pub struct RunStatistics {
     /// How often each mark was reached. A sweep also lists the declared marks and fault points that no run reached, with a
     /// count of 0.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
@@ -124,7 +124,7 @@ pub enum AfterOverrun {
 }
 
 #[doc(hidden)]
-impl Reached {
+impl RunStatistics {
     /// What these counts show about runs that neither failed nor hit a limit. A search of random scenarios must exercise more
     /// than this requires.
     pub fn findings(&self) -> Findings {
