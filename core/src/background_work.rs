@@ -141,7 +141,8 @@ impl<A: Application> BackgroundWork<A> {
             finished.stored(source);
             return Ok(Some(finished));
         };
-        let (mut size, mut hasher) = (0, Xxh3Default::new());
+        let mut size = 0;
+        let mut hasher = Xxh3Default::new();
         let pieces = state.encode_in_pieces().inspect(|piece| {
             size += piece.len() as u64;
             hasher.update(piece);

@@ -62,7 +62,8 @@ impl DurableState {
         if let Some(snapshot) = &self.snapshot {
             snapshot.membership.validate().map_err(DurableStateError::Membership)?;
         }
-        let (term, last) = (self.hard_state.term, self.log.last());
+        let term = self.hard_state.term;
+        let last = self.log.last();
         if term < last.term { Err(DurableStateError::Term { term, last }) } else { Ok(()) }
     }
 }

@@ -123,7 +123,8 @@ impl StateSource for EncodedState {
 
 impl From<Vec<u8>> for EncodedState {
     fn from(bytes: Vec<u8>) -> Self {
-        let (size, checksum) = (bytes.len() as u64, xxh3_64(&bytes));
+        let size = bytes.len() as u64;
+        let checksum = xxh3_64(&bytes);
         Self { size, checksum, source: Some(Arc::new(bytes)), file: None }
     }
 }

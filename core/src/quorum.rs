@@ -154,7 +154,8 @@ impl JointMajority {
     /// ways differ in the number of these nodes.
     fn demands(&self) -> impl Iterator<Item = [usize; KINDS]> {
         let size = |half: &Majority| if half.0.is_empty() { 0 } else { half.size() };
-        let (incoming, outgoing) = (size(&self.incoming), size(&self.outgoing));
+        let incoming = size(&self.incoming);
+        let outgoing = size(&self.outgoing);
         (0..=incoming.max(outgoing))
             .map(move |both| [incoming.saturating_sub(both), outgoing.saturating_sub(both), both])
     }

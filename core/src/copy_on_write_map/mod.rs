@@ -84,7 +84,8 @@ impl<K: Ord + Clone, V: Clone> CopyOnWriteMap<K, V> {
     /// step for all keys, so that the processor waits for many at once. `load` must read a key's first bytes.
     pub(crate) fn prefetch(&self, keys: &[K], load: impl Fn(&K) -> usize) -> Vec<&V> {
         let Some(root) = self.root.as_deref() else { return Vec::new() };
-        let (mut paths, mut values) = (Vec::from_iter(keys.iter().map(|key| (key, root))), Vec::new());
+        let mut paths = Vec::from_iter(keys.iter().map(|key| (key, root)));
+        let mut values = Vec::new();
         while !paths.is_empty() {
             let mut searches = Vec::from_iter(paths.iter().map(|(_, node)| BinarySearch::new(node.len())));
             for _ in 0..NODE_MAX.ilog2() {
@@ -139,7 +140,8 @@ impl<K: Ord + Clone, V: Clone> CopyOnWriteMap<K, V> {
     /// Sets the value of `key`. Returns the previous value.
     pub fn insert(&mut self, key: K, value: V) -> Option<V> {
         let Some(root) = &mut self.root else {
-            (self.root, self.len) = (Some(Arc::new(Node::Leaf(vec![(key, value)]))), 1);
+            self.root = Some(Arc::new(Node::Leaf(vec![(key, value)])));
+            self.len = 1;
             return None;
         };
         let (before, rest) = Arc::make_mut(root).insert(key, value);
@@ -218,14 +220,16 @@ fn fill_nodes<K: Clone, T, V, E>(
     items: impl Iterator<Item = Result<(K, T), E>>,
     node: impl Fn(Vec<(K, T)>) -> Node<K, V>,
 ) -> Result<Vec<Child<K, V>>, E> {
-    let (mut items, mut nodes) = (items.fuse(), Vec::new());
+    let mut items = items.fuse();
+    let mut nodes = Vec::new();
     while let Some(first) = items.next().transpose()? {
-        let (key, mut held) = (first.0.clone(), Vec::with_capacity(NODE_MAX));
-        held.push(first);
+        let key = first.0.clone();
+        let mut node_items = Vec::with_capacity(NODE_MAX);
+        node_items.push(first);
         for item in items.by_ref().take(NODE_MAX - 1) {
-            held.push(item?);
+            node_items.push(item?);
         }
-        nodes.push((key, Arc::new(node(held))));
+        nodes.push((key, Arc::new(node(node_items))));
     }
     Ok(nodes)
 }

@@ -68,9 +68,10 @@ proptest! {
                 },
                 Step::Change(key, value) => {
                     prop_assert_eq!(map.get(&key), model.get(&key));
-                    let (held, expected) = (map.get_mut(&key), model.get_mut(&key));
-                    prop_assert_eq!(held.is_some(), expected.is_some());
-                    held.into_iter().chain(expected).for_each(|held| *held = value);
+                    let actual = map.get_mut(&key);
+                    let expected = model.get_mut(&key);
+                    prop_assert_eq!(actual.is_some(), expected.is_some());
+                    actual.into_iter().chain(expected).for_each(|stored| *stored = value);
                 }
                 Step::Clone => clones.push(now.clone()),
                 Step::Rebuild => {

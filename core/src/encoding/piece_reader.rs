@@ -34,7 +34,8 @@ impl<'a> PieceReader<'a> {
     ) -> Result<T, DecodeError> {
         loop {
             let mut reader = Reader::new(&self.buffer[self.start..]);
-            let (decoded, length) = (decode(&mut reader), reader.offset());
+            let decoded = decode(&mut reader);
+            let length = reader.offset();
             match decoded {
                 Ok(item) => {
                     self.start += length;

@@ -82,7 +82,8 @@ impl Membership {
         let start = reader.problem(Problem::Incomplete).offset;
         let mut nodes = || reader.list_in_order(node_id, |node, before| before < node);
         let voters = JointMajority { incoming: Majority::new(nodes()?), outgoing: Majority::new(nodes()?) };
-        let (learners, learners_next) = (nodes()?, nodes()?);
+        let learners = nodes()?;
+        let learners_next = nodes()?;
         let membership = Self { voters, learners, learners_next, auto_leave: reader.boolean()? };
         match membership.validate() {
             Ok(()) => Ok(membership),

@@ -258,7 +258,8 @@ impl<F: Bugs> Journal<F> {
     fn write_zeros(&mut self, file: File) {
         let JournalConfig { sector_size, preallocated, .. } = self.journal_config;
         let ahead = preallocated.max(RECORD_HEADER_SIZE as u64).next_multiple_of(sector_size);
-        let (offset, length) = (self.length, self.tail.offset() + ahead);
+        let offset = self.length;
+        let length = self.tail.offset() + ahead;
         self.push(DiskOperation::Write { file, offset, bytes: PaddedBytes::zeros(length - offset) });
         self.length = length;
     }
@@ -290,7 +291,8 @@ impl<F: Bugs> Journal<F> {
     }
 
     fn write_first_batch(&mut self, base: EntryId, entries: &[Entry]) {
-        let (temporary, segment) = (File::Temporary(self.segment), File::Segment(self.segment));
+        let temporary = File::Temporary(self.segment);
+        let segment = File::Segment(self.segment);
         let first = self.tail.position();
         // The start, the entries and the filler.
         let durable_before = first + 2 + u64::from(!entries.is_empty());

@@ -114,7 +114,8 @@ mod tests {
         fn the_outline_has_the_entries_of_the_log(
             steps in prop::collection::vec((any::<bool>(), 0..6u64, 0..6u64, 0..3u64), 0..20),
         ) {
-            let (mut log, mut term) = (Log::default(), 1);
+            let mut log = Log::default();
+            let mut term = 1;
             let mut outline = LogOutline::of(&log);
             for (is_append, cut, count, newer) in steps {
                 term += newer;

@@ -23,7 +23,8 @@
 //!             DiskOperation::Create(file) => drop(files.insert(file, vec![])),
 //!             DiskOperation::Write { file, offset, bytes } => {
 //!                 let contents = files.get_mut(&file).expect("it was created");
-//!                 let (start, bytes) = (offset as usize, bytes.into_vec());
+//!                 let start = offset as usize;
+//!                 let bytes = bytes.into_vec();
 //!                 let end = start + bytes.len();
 //!                 contents.resize(contents.len().max(end), 0);
 //!                 contents[start..end].copy_from_slice(&bytes);

@@ -76,7 +76,8 @@ fn append(state: &mut DurableState, entries: Vec<Entry>) -> Option<()> {
         if id.index != before.next() || id.term < term {
             return None;
         }
-        (before, term) = (id.index, id.term);
+        before = id.index;
+        term = id.term;
     }
     state.persist(Record::Append(entries));
     Some(())
@@ -129,7 +130,8 @@ mod tests {
     fn the_start_of_a_segment_keeps_the_log_up_to_its_first_entry() {
         let start = |base, continues| {
             let mut body = vec![];
-            let (hard_state, snapshot) = (HardState::default(), &[0][..]);
+            let hard_state = HardState::default();
+            let snapshot = &[0][..];
             SegmentStart { hard_state, snapshot, base, continues, oldest: 1 }.encode(&mut body);
             let mut state = state();
             replay(RecordKind::Start, &body, &mut state).map(|()| (state.log.base(), state.log.last()))

@@ -84,7 +84,8 @@ impl<F: Bugs> Journal<F> {
         let snapshot = replayed.durable.snapshot.as_mut();
         let named = snapshot.as_deref().and_then(File::of_snapshot);
         snapshot.map_or(Ok(()), |snapshot| find_data(snapshot, &contents, bugs))?;
-        let (first, last) = (segments.first(), segments.last().segment);
+        let first = segments.first();
+        let last = segments.last().segment;
         let report = RecoveryReport {
             segments: last - first.segment + 1,
             records: replayed.end - first.first,
@@ -185,7 +186,7 @@ struct Replayed {
 impl<'a> Segments<'a> {
     /// Finds the newest segment, and those before it that it needs.
     fn find(files: &'a BTreeMap<File, impl ReadableFile>, identity: Identity) -> Result<Self, RecoveryError> {
-        let created = files.keys().filter_map(|file| match file {
+        let markers = files.keys().filter_map(|file| match file {
             File::Latest(number) => Some(*number),
             _ => None,
         });
@@ -193,8 +194,9 @@ impl<'a> Segments<'a> {
             File::Segment(number) => Some(*number),
             _ => None,
         });
-        let (created, newest) = (created.max(), existing.max());
-        if let Some(segment) = created.filter(|created| newest < Some(*created)) {
+        let newest_created = markers.max();
+        let newest = existing.max();
+        if let Some(segment) = newest_created.filter(|created| newest < Some(*created)) {
             return Err(RecoveryError::MissingSegment { segment });
         }
         let mut number = newest.ok_or(RecoveryError::Unformatted)?;
@@ -248,9 +250,11 @@ impl<'a> Segments<'a> {
             durable_entries: LogIndex::ZERO,
             older: OlderSegments::default(),
         };
-        let (mut buffer, mut base) = (Vec::new(), None);
+        let mut buffer = Vec::new();
+        let mut base = None;
         for (place, segment) in self.0.iter().enumerate() {
-            let (segment, next) = (segment.read(&mut buffer)?, self.0.get(place + 1));
+            let segment = segment.read(&mut buffer)?;
+            let next = self.0.get(place + 1);
             if place == 0 {
                 replayed.durable.log = Log::after(log_before(&segment));
             }
@@ -259,7 +263,8 @@ impl<'a> Segments<'a> {
             }
             replayed.read_segment(&segment, next, bugs)?;
         }
-        let (file, record) = (File::Segment(self.last().segment), self.last().first);
+        let file = File::Segment(self.last().segment);
+        let record = self.last().first;
         if base.is_some_and(|base| base != replayed.durable.log.base()) {
             return Err(RecoveryError::Malformed { file, offset: HEADER_SIZE as u64, record });
         }
@@ -277,7 +282,8 @@ fn oldest_needed(newest: &Segment<'_>) -> Result<Option<u64>, RecoveryError> {
     if newest.first_kind() != Some(RecordKind::Start) {
         return Ok(None);
     }
-    let (file, record) = (newest.file(), newest.header.first);
+    let file = newest.file();
+    let record = newest.header.first;
     match start(newest) {
         Some(start) => Ok(Some(start.oldest)),
         None if newest.record(HEADER_SIZE, record).is_some() => {
@@ -294,9 +300,12 @@ impl Replayed {
         next: Option<&SegmentFile<'_>>,
         bugs: F,
     ) -> Result<(), RecoveryError> {
-        let (file, first) = (segment.file(), segment.header.first);
+        let file = segment.file();
+        let first = segment.header.first;
         let end = next.map_or(u64::MAX, |next| next.header.first);
-        let (mut offset, mut batch, mut replaced_by_batch) = (HEADER_SIZE, 0, LogIndex(u64::MAX));
+        let mut offset = HEADER_SIZE;
+        let mut batch = 0;
+        let mut replaced_by_batch = LogIndex(u64::MAX);
         while self.end < end
             && let Some(record) = segment.record(offset, self.end)
         {
@@ -314,13 +323,15 @@ impl Replayed {
                 self.older.cut(self.durable.log.last().index);
             }
             if batch != record.batch {
-                (batch, replaced_by_batch) = (record.batch, LogIndex(u64::MAX));
+                batch = record.batch;
+                replaced_by_batch = LogIndex(u64::MAX);
             }
             if kind == Some(RecordKind::Append) {
                 let first = first_appended(record.body).expect("the record was read");
                 replaced_by_batch = replaced_by_batch.min(first);
             }
-            (offset, self.end) = (record.end, self.end + 1);
+            offset = record.end;
+            self.end += 1;
         }
         let checked = match check_end(segment, next, offset, self.end) {
             Err(_) if bugs.has(Bug::CutsAtFirstDamage) => (None, self.end),

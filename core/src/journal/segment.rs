@@ -151,12 +151,14 @@ impl RecordHeader {
     fn decode(bytes: &[u8], seed: [u8; 4], positions: &Range<u64>) -> Option<Self> {
         let (fields, rest) = bytes.split_at_checked(RECORD_HEADER_SIZE - 4)?;
         let mut reader = fields;
-        let [length, position] = [u64_from(&mut reader)?, u64_from(&mut reader)?];
+        let length = u64_from(&mut reader)?;
+        let position = u64_from(&mut reader)?;
         if !positions.contains(&position) || u32::from_le_bytes(*rest.first_chunk()?) != seeded(seed, fields)
         {
             return None;
         }
-        let (batch, kind) = (u64_from(&mut reader)?, *reader.split_off_first()?);
+        let batch = u64_from(&mut reader)?;
+        let kind = *reader.split_off_first()?;
         let body_checksum = u32::from_le_bytes(*reader.first_chunk()?);
         Some(Self { length, position, batch, kind, body_checksum })
     }
@@ -406,7 +408,8 @@ mod tests {
             decode(&forged(16, &[8])),
             Err(RecoveryError::WrongCluster { file, found: 8, expected: 7 })
         );
-        let (found, expected) = (NodeId::new(2), NodeId::new(1));
+        let found = NodeId::new(2);
+        let expected = NodeId::new(1);
         assert_eq!(decode(&forged(24, &[2])), Err(RecoveryError::WrongNode { file, found, expected }));
         assert_eq!(decode(&forged(32, &[4])), Err(RecoveryError::Misnamed { file, segment: 4 }));
         assert_eq!(decode(&forged(12, &[2])), malformed(10), "an unknown kind");

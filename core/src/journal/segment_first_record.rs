@@ -95,8 +95,11 @@ fn decode_snapshot(reader: &mut Reader<'_>) -> Result<Option<Snapshot>, DecodeEr
         tag::NO_SNAPSHOT => Ok(None),
         tag::DATA_HERE => snapshot(reader).map(Some),
         tag::DATA_IN_FILE => {
-            let (last, membership) = (EntryId::decode(reader)?, Membership::decode(reader)?);
-            let (file, size, checksum) = (reader.varint()?, reader.varint()?, reader.varint()?);
+            let last = EntryId::decode(reader)?;
+            let membership = Membership::decode(reader)?;
+            let file = reader.varint()?;
+            let size = reader.varint()?;
+            let checksum = reader.varint()?;
             Ok(Some(Snapshot { last, membership, data: EncodedState::in_file(file, size, checksum) }))
         }
         _ => Err(unknown),

@@ -30,7 +30,9 @@ pub(crate) fn write_snapshot_pieces(
     pieces: impl Iterator<Item = Vec<u8>>,
     bugs: impl Bugs,
 ) -> impl Iterator<Item = DiskOperation> {
-    let (mut pieces, mut written, mut synced) = (pieces.fuse(), 0, 0);
+    let mut pieces = pieces.fuse();
+    let mut written = 0;
+    let mut synced = 0;
     let writes = iter::from_fn(move || {
         if written - synced < PIECE as u64
             && let Some(bytes) = pieces.next()

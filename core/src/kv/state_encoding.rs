@@ -51,7 +51,8 @@ mod answer {
 impl StateEncoding for Store {
     fn encode_in_pieces(&self) -> impl Iterator<Item = Vec<u8>> {
         let mut start = Vec::with_capacity(256);
-        let (mut entries, mut ahead) = (self.iter().enumerate(), self.iter().map(|(_, value)| value));
+        let mut entries = self.iter().enumerate();
+        let mut ahead = self.iter().map(|(_, value)| value);
         put_varint(&mut start, entries.len() as u64);
         let mut next = Some(start);
         iter::from_fn(move || {
@@ -77,7 +78,8 @@ impl StateEncoding for Store {
         Self::from_ascending((0..count).map(|_| {
             let (key, value) = pieces.item(|reader| {
                 let disorder = reader.problem(Problem::OutOfOrder);
-                let (key, value) = (reader.bytes()?, Value::decode(reader)?);
+                let key = reader.bytes()?;
+                let value = Value::decode(reader)?;
                 if before.as_ref() < Some(&key) { Ok((key, value)) } else { Err(disorder) }
             })?;
             before = Some(key.clone());

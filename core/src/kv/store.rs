@@ -254,17 +254,18 @@ impl Store {
             other => return other.wrong_type(),
         };
         let item = Item::hash(key);
-        let (mut new, mut digest) = (0, Digest::default());
+        let mut added = 0;
+        let mut digest = Digest::default();
         for (field, value) in pairs {
             digest.add(item.part(field).part(value));
             match fields.insert(field.clone(), value.clone()) {
                 Some(before) => digest.remove(item.part(field).part(&before)),
-                None => new += 1,
+                None => added += 1,
             }
         }
         let is_empty = fields.is_empty();
         self.finish_change(key, digest, is_empty);
-        Answer::Integer(new)
+        Answer::Integer(added)
     }
 
     fn hget(&self, key: &Bytes, field: &Bytes) -> Answer {
@@ -284,7 +285,8 @@ impl Store {
             Some(other) => return other.wrong_type(),
         };
         let item = Item::hash(key);
-        let (mut removed, mut digest) = (0, Digest::default());
+        let mut removed = 0;
+        let mut digest = Digest::default();
         for field in fields {
             if let Some(value) = held.remove(field) {
                 digest.remove(item.part(field).part(&value));
@@ -314,7 +316,8 @@ impl Store {
             other => return other.wrong_type(),
         };
         let item = Item::set(key);
-        let (mut added, mut digest) = (0, Digest::default());
+        let mut added = 0;
+        let mut digest = Digest::default();
         for member in members {
             if held.insert(member.clone(), ()).is_none() {
                 digest.add(item.part(member));
@@ -341,7 +344,8 @@ impl Store {
             Some(other) => return other.wrong_type(),
         };
         let item = Item::set(key);
-        let (mut removed, mut digest) = (0, Digest::default());
+        let mut removed = 0;
+        let mut digest = Digest::default();
         for member in members {
             if held.remove(member).is_some() {
                 digest.remove(item.part(member));

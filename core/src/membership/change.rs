@@ -55,7 +55,8 @@ impl Membership {
         let missing = |some: &Majority, from: &Majority| {
             some.voters().iter().filter(|voter| !from.contains(**voter)).count()
         };
-        let (old, new) = (&self.voters.incoming, &next.voters.incoming);
+        let old = &self.voters.incoming;
+        let new = &next.voters.incoming;
         if 1 < missing(old, new) + missing(new, old) { Err(ChangeError::ManyVoters) } else { Ok(next) }
     }
 

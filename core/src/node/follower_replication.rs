@@ -39,7 +39,8 @@ impl<B: Bugs> Node<B> {
         if !append.agrees_with(self.log.base()) {
             return;
         }
-        let (round, last) = (append.round, append.last().index);
+        let round = append.round;
+        let last = append.last().index;
         let Some(append) = append.after(self.log.base()) else {
             // Every entry of the message has been committed, applied and compacted away.
             return self.answer_heartbeat(from, round, last, effects);
@@ -53,7 +54,9 @@ impl<B: Bugs> Node<B> {
 
     /// The logs agree just before the message's entries, and so everywhere before (Log Matching, Raft §5.3).
     pub(super) fn take_entries(&mut self, from: NodeId, append: Append, effects: &mut Effects) {
-        let (round, commit, last) = (append.round, append.commit, append.last().index);
+        let round = append.round;
+        let commit = append.commit;
+        let last = append.last().index;
         let is_heartbeat = append.entries.is_empty();
         if self.replace_conflicting_entries(append.entries, effects) {
             // Behind `last` this log may still hold entries of another leader, so only what was verified is committed.

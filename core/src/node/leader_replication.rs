@@ -89,7 +89,8 @@ impl<B: Bugs> Node<B> {
         let State::Leader(leadership) = &mut self.state else { return };
         let round = leadership.round;
         let follower = &mut leadership.followers[position];
-        let (to, next) = (follower.node, follower.next);
+        let to = follower.node;
+        let next = follower.next;
         let sent = match &mut follower.state {
             ProgressState::LostState => return,
             ProgressState::Snapshot(transfer) => {
@@ -110,7 +111,8 @@ impl<B: Bugs> Node<B> {
     /// Sends one follower the entries that it lacks, as far as its window allows.
     fn replicate_to(&mut self, position: usize, effects: &mut Effects) {
         loop {
-            let (base, last) = (self.log.base().index, self.log.last().index);
+            let base = self.log.base().index;
+            let last = self.log.last().index;
             let State::Leader(leadership) = &mut self.state else { return };
             let follower = &mut leadership.followers[position];
             match &mut follower.state {
@@ -175,7 +177,8 @@ impl<B: Bugs> Node<B> {
             }
             ProgressState::Snapshot(_) | ProgressState::LostState => {}
         }
-        let (to, round) = (follower.node, leadership.round);
+        let to = follower.node;
+        let round = leadership.round;
         let body = Body::AppendEntries { prev: EntryId { term, index }, entries, commit: self.commit, round };
         self.send(to, WriteSeq::ZERO, body, effects);
     }
@@ -279,9 +282,11 @@ impl<B: Bugs> Node<B> {
     /// The last entry that a quorum holds durably; 0 unless this node leads.
     pub(super) fn quorum_index(&self) -> LogIndex {
         let State::Leader(leadership) = &self.state else { return LogIndex::ZERO };
-        let (me, own) = (self.config.id, self.queue.durable_index());
+        let me = self.config.id;
+        let own_index = self.queue.durable_index().0;
         LogIndex(
-            self.voters().reached_by_quorum(|voter| leadership.value_of(voter, me, own.0, |it| it.matched.0)),
+            self.voters()
+                .reached_by_quorum(|voter| leadership.value_of(voter, me, own_index, |it| it.matched.0)),
         )
     }
 

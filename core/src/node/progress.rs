@@ -113,7 +113,8 @@ pub(super) struct CatchUp {
 
 impl SnapshotTransfer {
     fn new(snapshot: &Snapshot) -> Self {
-        let (id, snapshot) = (snapshot.id(), Box::new(snapshot.clone()));
+        let id = snapshot.id();
+        let snapshot = Box::new(snapshot.clone());
         Self {
             id,
             snapshot,
@@ -173,7 +174,9 @@ impl SnapshotTransfer {
         let is_lost = !is_new && self.asked.is_some_and(|(asked, sent)| asked <= round && received < sent);
         self.received = received;
         if is_lost || has_dropped_bytes || self.refusal != refusal {
-            (self.sent, self.flows, self.asked) = (Some(received), false, None);
+            self.sent = Some(received);
+            self.flows = false;
+            self.asked = None;
             self.loss_round = round;
             self.refusal = refusal;
         } else if is_new {

@@ -222,7 +222,8 @@ impl<B: Bugs> Node<B> {
             if incoming.received == size {
                 // The answer follows once the layer above has checked the bytes.
                 incoming.is_complete = true;
-                let (membership, chunks) = (incoming.membership.clone(), mem::take(&mut incoming.chunks));
+                let membership = incoming.membership.clone();
+                let chunks = mem::take(&mut incoming.chunks);
                 let snapshot = ReceivedSnapshot { id, membership, chunks };
                 return effects.events.push(Event::SnapshotReceived { snapshot });
             }
@@ -257,7 +258,8 @@ impl<B: Bugs> Node<B> {
         if let Some(incoming) = &self.incoming_snapshot
             && let Some((leader, round)) = self.current_sender(incoming)
         {
-            let (snapshot, received) = (incoming.id, incoming.received);
+            let snapshot = incoming.id;
+            let received = incoming.received;
             let body = Body::SnapshotReply { round, snapshot, received, refusal: None };
             self.send(leader, WriteSeq::ZERO, body, effects);
         }

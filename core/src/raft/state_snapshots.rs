@@ -36,7 +36,8 @@ impl<A: Application, B: Bugs> Raft<A, B> {
     /// Whether enough has been applied since the last snapshot.
     fn is_snapshot_due(&mut self) -> bool {
         let Some(last) = self.node.snapshot() else { return false };
-        let (entries, bytes) = (self.applied.0.saturating_sub(last.last.index.0), self.bytes_since_snapshot);
+        let entries = self.applied.0.saturating_sub(last.last.index.0);
+        let bytes = self.bytes_since_snapshot;
         if self.snapshot_interval.is_some_and(|interval| interval.get() <= entries)
             || self.snapshot_bytes.is_some_and(|limit| limit.get() <= bytes)
         {

@@ -45,7 +45,8 @@ pub(crate) fn founding() -> DurableState {
 
 /// The record that a node in this state would write.
 pub(crate) fn record(step: Step, state: &DurableState) -> Option<Record> {
-    let (term, log) = (state.hard_state.term, &state.log);
+    let term = state.hard_state.term;
+    let log = &state.log;
     let covered = state.snapshot.as_ref().map_or(LogIndex::ZERO, |snapshot| snapshot.last.index);
     let snapshot = |last, size| Snapshot {
         last,

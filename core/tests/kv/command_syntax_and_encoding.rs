@@ -146,7 +146,8 @@ fn errors_are_short() {
 /// Limits are inclusive.
 #[test]
 fn limits() {
-    let (name, value) = ("n".repeat(NAME_MAX), "v".repeat(VALUE_MAX));
+    let name = "n".repeat(NAME_MAX);
+    let value = "v".repeat(VALUE_MAX);
     let fitting = [
         format!("SET {name} {value}"),
         format!("CAS {name} {value} {value}"),
@@ -161,7 +162,8 @@ fn limits() {
     for line in fitting {
         assert!(Command::parse(&line).is_ok(), "{}", &line[..20]);
     }
-    let (name, value) = (name + "n", value + "v");
+    let name = name + "n";
+    let value = value + "v";
     for (line, part, limit) in [
         (format!("GET {name}"), "key", NAME_MAX),
         (format!("SET k {value}"), "value", VALUE_MAX),

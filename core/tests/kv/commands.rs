@@ -191,7 +191,8 @@ fn keys_in_pages() {
         store.execute(&Command::Set { key: name(number), value: Bytes::default() });
     }
     store.execute(&Command::Set { key: "l".into(), value: Bytes::default() });
-    let (mut found, mut after) = (vec![], None);
+    let mut found = vec![];
+    let mut after = None;
     for expected in [KEYS_MAX, KEYS_MAX, 0] {
         let answer = store.query(&Command::Keys { prefix: "k".into(), after: after.clone() });
         let Some(Answer::Members(keys)) = answer else { panic!("{answer:?}") };

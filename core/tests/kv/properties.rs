@@ -13,7 +13,8 @@ use std::collections::BTreeMap;
 /// Commands whose keys, fields and members come from `name`, and values from `value`.
 fn commands(name: BoxedStrategy<Bytes>, value: BoxedStrategy<Bytes>) -> BoxedStrategy<Command> {
     let names = || vec(name.clone(), 1..4);
-    let (key, pair) = (name.clone(), (name.clone(), value.clone()));
+    let key = name.clone();
+    let pair = (name.clone(), value.clone());
     prop_oneof![
         (key.clone(), value.clone()).prop_map(|(key, value)| Command::Set { key, value }),
         key.clone().prop_map(|key| Command::Get { key }),
@@ -200,10 +201,12 @@ proptest! {
     /// and different from that of all other contents.
     #[test]
     fn store_agrees_with_its_model(commands in vec(on_few_keys(), 1..60)) {
-        let (mut store, mut model) = (Store::default(), Model::default());
+        let mut store = Store::default();
+        let mut model = Model::default();
         let mut seen = BTreeMap::from([(store.hash(), vec![])]);
         for command in &commands {
-            let (before, queried) = (store.hash(), store.query(command));
+            let before = store.hash();
+            let queried = store.query(command);
             let answer = store.execute(command);
             prop_assert_eq!(&answer, &model.execute(command), "{}", command);
             prop_assert_eq!(queried.is_some(), command.is_read(), "{}", command);

@@ -99,7 +99,8 @@ fn the_id_of_a_session_is_its_index() {
 #[test]
 fn a_retry_is_answered_from_the_session() {
     let mut replica = Replica::default();
-    let (one, two) = (replica.register(), replica.register());
+    let one = replica.register();
+    let two = replica.register();
     assert_eq!(replica.run(one, 1, "APPEND a x"), ran("(integer) 1"));
     assert_eq!(replica.run(two, 1, "APPEND a y"), ran("(integer) 2"));
     assert_eq!(replica.run(one, 1, "APPEND a x"), not_run("(integer) 1"));
@@ -133,7 +134,8 @@ fn a_request_of_an_unknown_session_does_not_run() {
 #[test]
 fn an_error_is_remembered() {
     let mut replica = Replica::default();
-    let (one, two) = (replica.register(), replica.register());
+    let one = replica.register();
+    let two = replica.register();
     replica.run(two, 1, "SSET a m");
     assert_eq!(replica.run(one, 1, "APPEND a x"), ran("(error) WRONGTYPE key holds a SET"));
     replica.run(two, 2, "DEL a");
@@ -223,7 +225,8 @@ fn every_entry_counts_for_expiry() {
 #[test]
 fn above_the_limit_the_least_recently_used_session_expires() {
     let mut replica = Replica::new((2, 100));
-    let (one, two) = (replica.register(), replica.register());
+    let one = replica.register();
+    let two = replica.register();
     assert_eq!(replica.run(one, 1, "SET a 1"), ran("OK"));
     let three = replica.register();
     assert_eq!(replica.run(two, 1, "SET a 2"), not_run("UnknownSession"));
@@ -275,7 +278,8 @@ fn a_retry_across_a_restore_is_answered_from_the_session() {
 #[test]
 fn a_restore_does_not_change_which_session_expires() {
     let mut replica = Replica::new((2, 100));
-    let (one, two) = (replica.register(), replica.register());
+    let one = replica.register();
+    let two = replica.register();
     replica.run(one, 1, "SET a 1");
     let mut restored = replica.restored();
     restored.register();
@@ -309,7 +313,8 @@ fn a_snapshot_without_sessions_forgets_them() {
 #[test]
 fn a_snapshot_without_last_uses_expires_another_session() {
     let mut replica = Replica::new((2, 100)).with_bug(Bug::LastUseNotInSnapshot);
-    let (one, _) = (replica.register(), replica.register());
+    let one = replica.register();
+    replica.register();
     replica.run(one, 1, "SET a 1");
     let mut restored = replica.restored();
     for (replica, expected) in [(&mut replica, ran("OK")), (&mut restored, not_run("UnknownSession"))] {
@@ -332,7 +337,8 @@ fn without_deduplication_a_retry_runs() {
 #[test]
 fn deduplication_across_sessions_swallows_requests() {
     let mut replica = Replica::default().with_bug(Bug::DeduplicatesAcrossSessions);
-    let (one, two) = (replica.register(), replica.register());
+    let one = replica.register();
+    let two = replica.register();
     assert_eq!(replica.run(one, 1, "APPEND a x"), ran("(integer) 1"));
     assert_eq!(replica.run(two, 1, "APPEND b y"), not_run("(integer) 1"));
     assert_eq!(replica.run(two, 2, "APPEND b y"), ran("(integer) 1"));

@@ -133,44 +133,44 @@ fn golden_answers() {
 #[test]
 fn invalid_bytes_give_an_error_with_their_position() {
     let incomplete = "the bytes end before this is complete";
-    let (number, tag) =
-        ("the number is above 64 bits or not in its shortest form", "this byte has an unknown value");
-    let (limit, disorder) =
-        ("the session limit is zero or too high", "the element is not above the one before it");
+    let bad_number = "the number is above 64 bits or not in its shortest form";
+    let unknown_tag = "this byte has an unknown value";
+    let bad_limit = "the session limit is zero or too high";
+    let out_of_order = "the element is not above the one before it";
     let empty = "a HASH or SET must have elements";
     for (text, offset, problem) in [
         ("", 0, incomplete),
         ("00", 0, "version 0 is not supported: the latest is version 2"),
         ("03 03 09 00 00", 0, "version 3 is not supported: the latest is version 2"),
-        ("02 03 09 00 00 00", 3, limit),
+        ("02 03 09 00 00 00", 3, bad_limit),
         ("01", 1, incomplete),
-        ("01 8300", 1, number),
-        ("01 00 09 00 00", 1, limit),
-        ("01 8080808010 09 00 00", 1, limit),
-        ("01 03 00 00 00", 2, limit),
+        ("01 8300", 1, bad_number),
+        ("01 00 09 00 00", 1, bad_limit),
+        ("01 8080808010 09 00 00", 1, bad_limit),
+        ("01 03 00 00 00", 2, bad_limit),
         ("01 03 09", 3, incomplete),
         ("01 03 09 80808080808080808001", 13, incomplete),
-        ("01 03 09 ffffffffffffffffff02", 3, number),
+        ("01 03 09 ffffffffffffffffff02", 3, bad_number),
         ("01 01 09 02 010100 020200 00", 3, "there are more sessions than the limit allows"),
-        ("01 03 09 02 020200 010100 00", 7, disorder),
-        ("01 03 09 02 010100 010200 00", 7, disorder),
+        ("01 03 09 02 020200 010100 00", 7, out_of_order),
+        ("01 03 09 02 010100 010200 00", 7, out_of_order),
         ("01 03 09 01 020100 00", 5, "the session was used before it was opened"),
-        ("01 03 09 01 010102 00", 6, tag),
-        ("01 03 09 01 010101 05 00 00", 8, tag),
-        ("01 03 09 01 010101 05 0b 00", 8, tag),
-        ("01 03 09 01 010101 05 0502 00", 9, tag),
-        ("01 03 09 01 010101 05 0904 00", 9, tag),
+        ("01 03 09 01 010102 00", 6, unknown_tag),
+        ("01 03 09 01 010101 05 00 00", 8, unknown_tag),
+        ("01 03 09 01 010101 05 0b 00", 8, unknown_tag),
+        ("01 03 09 01 010101 05 0502 00", 9, unknown_tag),
+        ("01 03 09 01 010101 05 0904 00", 9, unknown_tag),
         ("01 03 09 01 010101 05 07 808080808001 00", 16, incomplete),
-        ("01 03 09 00 02 0162 01 00 0161 01 00", 9, disorder),
-        ("01 03 09 00 02 0161 01 00 0161 01 00", 9, disorder),
+        ("01 03 09 00 02 0162 01 00 0161 01 00", 9, out_of_order),
+        ("01 03 09 00 02 0161 01 00 0161 01 00", 9, out_of_order),
         ("01 03 09 00 01 80808080808080808001 61", 5, incomplete),
-        ("01 03 09 00 01 0161 00", 7, tag),
-        ("01 03 09 00 01 0161 04 00", 7, tag),
+        ("01 03 09 00 01 0161 00", 7, unknown_tag),
+        ("01 03 09 00 01 0161 04 00", 7, unknown_tag),
         ("01 03 09 00 01 0161 01 02 78", 8, incomplete),
         ("01 03 09 00 01 0161 02 00", 8, empty),
         ("01 03 09 00 01 0161 03 00", 8, empty),
-        ("01 03 09 00 01 0161 02 02 0166 00 0166 00", 12, disorder),
-        ("01 03 09 00 01 0161 03 02 0162 0161", 11, disorder),
+        ("01 03 09 00 01 0161 02 02 0166 00 0166 00", 12, out_of_order),
+        ("01 03 09 00 01 0161 03 02 0162 0161", 11, out_of_order),
         ("01 03 09 00 00 00", 5, "there are bytes after the end"),
     ] {
         let error = StateMachine::decode(&bytes(text)).expect_err(text);
@@ -396,7 +396,8 @@ proptest! {
     /// its own snapshot. Their encodings are those of the model. States have equal hashes exactly if they are equal.
     #[test]
     fn states_agree_with_their_model(limits in small_limits(), history in histories()) {
-        let (mut machine, mut replica) = (StateMachine::new(limits), StateMachine::new(limits));
+        let mut machine = StateMachine::new(limits);
+        let mut replica = StateMachine::new(limits);
         let mut model = Model { limits, sessions: vec![], store: Store::default() };
         let mut hashes = BTreeMap::from([(machine.hash(), machine.encode())]);
         for (step, (index, request)) in history.iter().zip(entries(&history)) {

@@ -113,7 +113,8 @@ proptest! {
             let mine = reached.keys().zip(split.iter().zip(&shared)).filter(move |(_, (split, shared))| **split == which || **shared);
             mine.map(|(node, _)| *node).collect::<Vec<_>>()
         };
-        let (one, two) = (side(true), side(false));
+        let one = side(true);
+        let two = side(false);
         let best = |voters: &[NodeId]| agreed_by_subsets(voters, |node| reached[&node]);
         let joint = |one: &[NodeId], two: &[NodeId]| {
             JointMajority { incoming: Majority::new(one.to_vec()), outgoing: Majority::new(two.to_vec()) }.reached_by_quorum(|node| reached[&node])

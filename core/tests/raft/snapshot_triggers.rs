@@ -82,7 +82,8 @@ impl Follower {
         let prev = self.raft.view().last;
         let id = EntryId::new(1, prev.index.0 + 1);
         let entry = Entry { id, payload: Payload::Data(Request { session, sequence, operation }.encode()) };
-        let (size, commit) = (entry.size() as u64, id.index);
+        let size = entry.size() as u64;
+        let commit = id.index;
         self.hear(1, Body::AppendEntries { prev, entries: vec![entry], commit, round: Round(1) });
         self.sync();
         size
@@ -128,7 +129,8 @@ fn without_limits_a_snapshot_is_taken_when_the_log_is_as_large_as_the_last_one()
     let mut since = follower.take_request(0, Operation::Register);
     let mut sizes = vec![];
     for sequence in 1..=200 {
-        let (last, due) = (follower.covered(), follower.snapshot_size().max(500));
+        let last = follower.covered();
+        let due = follower.snapshot_size().max(500);
         since += follower.take_request(sequence, set(&format!("key {sequence}")));
         if last < follower.covered() {
             assert!((due..2 * due + 200).contains(&since), "{since} bytes, but the last snapshot has {due}");
@@ -146,7 +148,8 @@ fn a_percentage_of_the_last_snapshot_limits_the_log() {
     let mut follower = Follower::with(config);
     let mut since = follower.take_request(0, Operation::Register);
     for sequence in 1..=200 {
-        let (last, due) = (follower.covered(), (follower.snapshot_size() * 3 / 10).max(500));
+        let last = follower.covered();
+        let due = (follower.snapshot_size() * 3 / 10).max(500);
         since += follower.take_request(sequence, set(&format!("key {sequence}")));
         if last < follower.covered() {
             assert!(due <= since, "{since} of {due} bytes");
@@ -186,9 +189,13 @@ fn voters_take_large_snapshots_one_after_the_other() {
 
 #[test]
 fn a_snapshot_is_taken_when_either_limit_is_reached() {
-    let (few, small) = (NonZeroU64::new(3), NonZeroU64::new(2 * ENTRY + 100));
-    let mut follower =
-        Follower::with(Config { snapshot_interval: few, snapshot_bytes: small, ..Config::new(ME, 1) });
+    let entry_limit = NonZeroU64::new(3);
+    let byte_limit = NonZeroU64::new(2 * ENTRY + 100);
+    let mut follower = Follower::with(Config {
+        snapshot_interval: entry_limit,
+        snapshot_bytes: byte_limit,
+        ..Config::new(ME, 1)
+    });
     let covered = [99, 0, 0, 1, 99].map(|length| {
         follower.take(length);
         follower.covered()

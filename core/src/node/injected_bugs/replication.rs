@@ -20,16 +20,17 @@ impl<B: Bugs> Node<B> {
         message: &Message,
         effects: &mut Effects,
     ) -> ControlFlow<()> {
-        let own = self.hard_state.term;
+        let own_term = self.hard_state.term;
         if self.bugs.has(Bug::CatchUpOutlivesVote)
             && matches!((&self.state, &message.body), (State::Follower, Body::AppendEntries { .. }))
             && self.hard_state.vote.is_some()
             && self.leader.is_none()
-            && (self.log.last().term..own).contains(&message.term)
+            && (self.log.last().term..own_term).contains(&message.term)
         {
             self.hard_state.term = message.term;
             self.on_current_message(now, message.clone(), effects);
-            (self.hard_state.term, self.leader) = (own, None);
+            self.hard_state.term = own_term;
+            self.leader = None;
             return Break(());
         }
         Continue(())
@@ -72,7 +73,8 @@ impl<B: Bugs> Node<B> {
             }
             return Break(());
         }
-        let (base, last) = (self.log.base(), self.log.last());
+        let base = self.log.base();
+        let last = self.log.last();
         if append.prev == EntryId::ZERO && EntryId::ZERO < base && bugs.has(Bug::FirstAppendTakenAgain) {
             append.move_behind(last);
         }
@@ -170,12 +172,15 @@ impl<B: Bugs> Node<B> {
         message: &mut Message,
         effects: &mut Effects,
     ) -> ControlFlow<()> {
-        let (from, bugs, current, last) = (message.from, self.bugs, self.round(), self.log.last().index);
+        let from = message.from;
+        let bugs = self.bugs;
+        let current_round = self.round();
+        let last = self.log.last().index;
         let State::Leader(leadership) = &mut self.state else { return Continue(()) };
         let Some(follower) = leadership.follower_mut(from) else { return Continue(()) };
         let answers = matches!(message.body, Body::AppendReply { .. } | Body::SnapshotReply { .. });
         if answers && bugs.has(Bug::AnyRoundConfirms) {
-            follower.answered = current;
+            follower.answered = current_round;
         }
         let Body::AppendReply { round, outcome } = &mut message.body else { return Continue(()) };
         match outcome {
@@ -183,7 +188,8 @@ impl<B: Bugs> Node<B> {
                 if bugs.has(Bug::CommitWaitsForLeadersDisk) {
                     *matched = self.queue.durable_index().min(*matched);
                 }
-                let (round, outcome) = (*round, *outcome);
+                let round = *round;
+                let outcome = *outcome;
                 return self.distort_accepted_entries(now, from, round, outcome, effects);
             }
             AppendOutcome::Accepted { .. } => {}
@@ -253,7 +259,8 @@ impl<B: Bugs> Node<B> {
         if !keeps_next && !keeps_contact {
             return Continue(());
         }
-        let (next, contact) = (follower.next, follower.contact);
+        let next = follower.next;
+        let contact = follower.contact;
         self.on_append_reply(now, from, round, outcome, effects);
         if let State::Leader(leadership) = &mut self.state
             && let Some(follower) = leadership.follower_mut(from)
@@ -284,7 +291,9 @@ impl<B: Bugs> Node<B> {
             && bugs.has(Bug::HeartbeatInForeignTerm)
         {
             for follower in &old.followers {
-                let (prev, commit, round) = (self.log.last(), self.commit, old.round);
+                let prev = self.log.last();
+                let commit = self.commit;
+                let round = old.round;
                 let heartbeat = Body::AppendEntries { prev, entries: Vec::new(), commit, round };
                 self.send(follower.node, WriteSeq::ZERO, heartbeat, effects);
             }
@@ -370,13 +379,15 @@ impl<B: Bugs> Node<B> {
         }
     }
 
-    /// What the voter in the middle of the list holds, sorted or not. If the number of voters is even, half of them
-    /// hold it.
+    /// The matched index of the voter in the middle of the list, which a bug may leave unsorted. If the number of
+    /// voters is even, only half of them need to have reached that index.
     fn middle_index(&self) -> LogIndex {
         let State::Leader(leadership) = &self.state else { return LogIndex::ZERO };
-        let (me, own) = (self.config.id, self.queue.durable_index().0);
+        let me = self.config.id;
+        let own_index = self.queue.durable_index().0;
         let voters = self.voters();
-        let matched = |voter: &NodeId| leadership.value_of(*voter, me, own, |follower| follower.matched.0);
+        let matched =
+            |voter: &NodeId| leadership.value_of(*voter, me, own_index, |follower| follower.matched.0);
         let mut held: Vec<u64> = voters.incoming.voters().iter().map(matched).collect();
         if !self.bugs.has(Bug::UnsortedQuorum) {
             held.sort();

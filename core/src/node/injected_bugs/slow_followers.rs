@@ -96,7 +96,8 @@ impl<B: Bugs> Node<B> {
                 if offered <= *matched
                     && self.config.heartbeat_interval * INSTALLATION_HEARTBEATS < now.since(at) =>
             {
-                (*began, follower.next) = (None, self.log.last().index.next());
+                *began = None;
+                follower.next = self.log.last().index.next();
                 follower.state = ProgressState::Probe { sent: None, until: LogIndex::ZERO };
             }
             (None, AppendOutcome::Accepted { matched }) if *matched < offered => {}

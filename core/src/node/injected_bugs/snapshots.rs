@@ -40,17 +40,20 @@ impl<B: Bugs> Node<B> {
                 let ignores_log =
                     bugs.has(Bug::InstallsStaleSnapshot) || !is_stale && bugs.has(Bug::InstallDiscardsSuffix);
                 let learners = self.configurations.latest().learners.clone();
-                let before = (self.log.clone(), self.commit);
+                let log_before = self.log.clone();
+                let commit_before = self.commit;
                 let pending = self.pending_snapshot.clone();
                 if ignores_log && !self.is_blank() {
-                    // As if this log held nothing of what the snapshot stands for.
-                    (self.log, self.commit) = Default::default();
+                    // Act as if the log contained none of the entries that the snapshot covers.
+                    self.log = Default::default();
+                    self.commit = LogIndex::ZERO;
                 }
                 self.react(now, input.clone(), effects);
                 let is_installed = |event: &Event| matches!(event, Event::SnapshotInstalled { .. });
                 if !effects.events.iter().any(is_installed) {
                     if ignores_log {
-                        (self.log, self.commit) = before;
+                        self.log = log_before;
+                        self.commit = commit_before;
                     }
                     return Break(());
                 }
@@ -161,11 +164,12 @@ impl<B: Bugs> Node<B> {
             self.queue.write_snapshot(partial, last.index, effects);
         }
         if bugs.has(Bug::InstallsStaleSnapshot) || !is_stale && bugs.has(Bug::InstallDiscardsSuffix) {
-            // As if this log held nothing of what the snapshot stands for.
+            // Act as if the log contained none of the entries that the snapshot covers.
             let log = core::mem::take(&mut self.log);
             let commit = core::mem::take(&mut self.commit);
             self.on_install_snapshot(now, from, chunk.clone(), effects);
-            (self.log, self.commit) = (log, commit);
+            self.log = log;
+            self.commit = commit;
             return Break(());
         }
         Continue(())

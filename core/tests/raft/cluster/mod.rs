@@ -246,7 +246,8 @@ impl<F: Bugs> Cluster<F> {
     }
 
     pub(crate) fn restart(&mut self, id: NodeId) {
-        let (now, bugs) = (self.now, self.bugs);
+        let now = self.now;
+        let bugs = self.bugs;
         self.server_mut(id).start(now, bugs);
         self.safety_checker.check_start(self.node(id));
         self.trace.restarted(self.servers[&id].node());

@@ -40,7 +40,8 @@ impl NodeUnderTest {
 
     /// Receives a message of `term` from node `from`.
     pub(crate) fn receive(&mut self, from: u64, term: u64, body: Body) -> Effects {
-        let (from, to) = (NodeId::new(from), NodeId::new(1));
+        let from = NodeId::new(from);
+        let to = NodeId::new(1);
         self.step(Input::Message(Message { from, to, term: Term(term), body }))
     }
 

@@ -179,7 +179,8 @@ impl Trace {
                 Some(EntryId::ZERO) => String::new(),
                 Some(last) => format!(", snapshot {last}"),
             };
-            let (vote, log) = (node_text(view.vote), log_text(node.log()));
+            let vote = node_text(view.vote);
+            let log = log_text(node.log());
             format!("{} ⇨ {} {}, vote {vote}{snapshot}, log {log}", view.id, name(node), view.role.name())
         });
     }
@@ -395,7 +396,8 @@ fn kind_and_fields(body: &Body, term: Option<Term>) -> String {
                 newcomer,
                 round,
             } = &**chunk;
-            let (members, end) = (members(membership), offset + bytes.len() as u64);
+            let members = members(membership);
+            let end = offset + bytes.len() as u64;
             let welcome = if newcomer.is_some() { " newcomer" } else { "" };
             format!(
                 "{kind}{term} snapshot={last} {members} bytes={offset}..{end} of {size}{welcome} round={round}"

@@ -223,7 +223,8 @@ fn the_next_heartbeat_carries_the_commit_index() {
 #[test]
 fn a_follower_that_was_down_receives_all_entries() {
     let mut cluster = Cluster::new(&Options::paper(3));
-    let (leader, away) = (NodeId::new(1), NodeId::new(3));
+    let leader = NodeId::new(1);
+    let away = NodeId::new(3);
     cluster.elect(leader);
     cluster.crash(away, 0);
     for token in 1..=20 {

@@ -122,7 +122,8 @@ fn the_log_is_deleted_once_the_snapshot_is_written() {
 #[test]
 fn a_follower_that_needs_compacted_entries_gets_a_snapshot() {
     let mut cluster = Cluster::new(&Options::default());
-    let (leader, away) = (NodeId::new(1), NodeId::new(3));
+    let leader = NodeId::new(1);
+    let away = NodeId::new(3);
     cluster.elect(leader);
     cluster.crash(away, 0);
     for number in 1..=5 {
@@ -172,7 +173,8 @@ fn commit_without_slow_follower(cluster: &mut Cluster, entries: u64) {
 #[test]
 fn the_log_behind_a_transfer_stays_within_its_limit() {
     let options = Options::default().with(|config| {
-        (config.max_chunk_bytes, config.max_transfer_log_bytes) = (4, 60);
+        config.max_chunk_bytes = 4;
+        config.max_transfer_log_bytes = 60;
     });
     let mut cluster = cluster_in_transfer(&options);
     let bases = (0..4).map(|_| {

@@ -214,7 +214,8 @@ impl Runner {
     }
 
     fn propose(&mut self, arguments: &Arguments) -> Outcome {
-        let (id, data) = (arguments.node()?, arguments.word(1)?.into());
+        let id = arguments.node()?;
+        let data = arguments.word(1)?.into();
         let token = self.token(TokenKind::P);
         self.cluster().step(id, Input::Propose { token, data });
         Ok(())
@@ -234,14 +235,16 @@ impl Runner {
     }
 
     fn change(&mut self, arguments: &Arguments) -> Outcome {
-        let (id, changes) = (arguments.node()?, arguments.changes()?);
+        let id = arguments.node()?;
+        let changes = arguments.changes()?;
         let token = self.token(TokenKind::C);
         self.cluster().step(id, Input::ChangeMembership { token, changes });
         Ok(())
     }
 
     fn transfer(&mut self, arguments: &Arguments) -> Outcome {
-        let (id, to) = (arguments.node()?, node(arguments.word(1)?)?);
+        let id = arguments.node()?;
+        let to = node(arguments.word(1)?)?;
         let token = self.token(TokenKind::T);
         self.cluster().step(id, Input::TransferLeadership { token, to });
         Ok(())
@@ -264,7 +267,8 @@ impl Runner {
         let mut from = arguments.key("from").map(node).transpose()?;
         let mut to = arguments.key("to").map(node).transpose()?;
         if let Some((one, other)) = arguments.words.iter().find_map(|word| word.split_once("->")) {
-            (from, to) = (Some(node(one)?), Some(node(other)?));
+            from = Some(node(one)?);
+            to = Some(node(other)?);
         }
         let kind = arguments.key("kind");
         let selected = |packet: &&Packet| {
@@ -345,7 +349,8 @@ impl Runner {
     }
 
     fn autopersist(&mut self, arguments: &Arguments) -> Outcome {
-        let (id, on) = (arguments.node()?, arguments.word(1)? == "on");
+        let id = arguments.node()?;
+        let on = arguments.word(1)? == "on";
         self.cluster().persist(id, WriteSeq(u64::MAX));
         self.cluster().server_mut(id).auto_persist = on;
         Ok(())
@@ -460,7 +465,9 @@ impl Runner {
                 format!(", snapshot {} {}", snapshot.last, trace::members(&snapshot.membership))
             }
         };
-        let (term, vote, log) = (hard_state.term, trace::node_text(hard_state.vote), trace::log_text(log));
+        let term = hard_state.term;
+        let vote = trace::node_text(hard_state.vote);
+        let log = trace::log_text(log);
         self.show(format!("{id} disk: term {term}, vote {vote}{snapshot}, log: {log}"));
         Ok(())
     }
