@@ -16,7 +16,9 @@ fn file(format: Format) -> String {
     let mut text =
         String::from(if format == Format::Csv { "process,type,operation,key,value,time\n" } else { "" });
     for number in 0..OPERATIONS {
-        let (process, key, value) = (number % 50, number * 7 % 100, number / 100);
+        let process = number % 50;
+        let key = number * 7 % 100;
+        let value = number / 100;
         let function = if number % 3 == 0 { "write" } else { "read" };
         for kind in ["invoke", "ok"] {
             let time = number * 1_000_003 + if kind == "ok" { 800_000 } else { 0 };

@@ -276,7 +276,9 @@ fn a_regular_expression_in_edn_is_a_value() {
 /// The two lines of each of 3,000 operations on three keys. They overlap, so the lines are only roughly in the order of time.
 fn long_history() -> Vec<String> {
     let operation = |number: u64| {
-        let (process, key, value) = (number % 10, number % 3, number / 6);
+        let process = number % 10;
+        let key = number % 3;
+        let value = number / 6;
         let function = if number % 6 < 3 { "write" } else { "read" };
         let end = if number % 97 == 5 { "info" } else { "ok" };
         let lines = [("invoke", number), (end, number + 8)];

@@ -226,7 +226,8 @@ fn a_mistake_is_reported_with_its_place_and_a_correction() {
             Ok(_) => panic!("no mistake: {case}"),
             Err(ReadError::Format(error)) => {
                 format!("{}:{}: {} [{}]\n  {}", error.line, error.column, error.message, error.help, {
-                    let (start, end) = (error.marked.start, error.marked.end);
+                    let start = error.marked.start;
+                    let end = error.marked.end;
                     format!(
                         "{}«{}»{}",
                         &error.excerpt[..start],

@@ -34,9 +34,12 @@ fn agree<M: Model>(
     reason: &str,
     command: &dyn Fn(&mut Random, usize, usize) -> M::Command,
 ) {
-    let (mut options, mut explained) = (FileOptions::default(), 0);
-    (options.workload, options.initial) = (Some(workload), Some(Value::Nil));
-    (options.reading.is_nil_unknown, options.reading.uses_times) = (Some(false), Some(true));
+    let mut options = FileOptions::default();
+    let mut explained = 0;
+    options.workload = Some(workload);
+    options.initial = Some(Value::Nil);
+    options.reading.is_nil_unknown = Some(false);
+    options.reading.uses_times = Some(true);
     for seed in 0..rounds() / 2 {
         let mut history = history(
             model,

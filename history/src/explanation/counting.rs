@@ -198,7 +198,8 @@ mod tests {
 
     /// Six operations with any answers, sorted by call.
     fn random_history(seed: u64) -> Vec<Operation<LockCommand, LockAnswer>> {
-        let (mut hasher, mut call) = (FxHasher::default(), 0);
+        let mut hasher = FxHasher::default();
+        let mut call = 0;
         let mut below = |bound: u64| {
             hasher.write_u64(seed);
             hasher.finish() % bound

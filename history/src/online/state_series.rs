@@ -141,33 +141,34 @@ mod tests {
     proptest! {
         #[test]
         fn it_agrees_with_a_list_of_all_states(changes in prop::collection::vec((0..40_u8, any::<usize>()), 0..400)) {
-            let (mut series, mut all) = (StateSeries::new(0), vec![0_usize]);
+            let mut series = StateSeries::new(0);
+            let mut all_states = vec![0_usize];
             for (kind, number) in changes {
-                let place = number % all.len();
+                let place = number % all_states.len();
                 let step = |state: &usize, place: usize| {
-                    assert_eq!(*state, all[place]);
-                    Some(all[place + 1]).filter(|next| next != state)
+                    assert_eq!(*state, all_states[place]);
+                    Some(all_states[place + 1]).filter(|next| next != state)
                 };
                 let is_wanted = |state: &usize| *state == number % 200;
-                prop_assert_eq!(*series.at(place, step), all[place]);
-                prop_assert_eq!(series.any(step, is_wanted), all.iter().any(is_wanted));
-                let found = (place..all.len()).find(|place| is_wanted(&all[*place]));
-                prop_assert_eq!(series.find(place..all.len(), step, is_wanted), found);
+                prop_assert_eq!(*series.at(place, step), all_states[place]);
+                prop_assert_eq!(series.any(step, is_wanted), all_states.iter().any(is_wanted));
+                let found = (place..all_states.len()).find(|place| is_wanted(&all_states[*place]));
+                prop_assert_eq!(series.find(place..all_states.len(), step, is_wanted), found);
                 match kind {
                     0 => {
                         series.truncate(place, step);
-                        all.truncate(place + 1);
+                        all_states.truncate(place + 1);
                     }
                     1 => {
                         series.forget_before(place, step);
-                        all.drain(..place);
+                        all_states.drain(..place);
                     }
                     _ => {
-                        all.push(series.last() + number % 3);
-                        series.push(all[all.len() - 1]);
+                        all_states.push(series.last() + number % 3);
+                        series.push(all_states[all_states.len() - 1]);
                     }
                 }
-                prop_assert_eq!([series.first(), series.last()], [&all[0], &all[all.len() - 1]]);
+                prop_assert_eq!([series.first(), series.last()], [&all_states[0], &all_states[all_states.len() - 1]]);
             }
         }
     }

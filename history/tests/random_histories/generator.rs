@@ -102,7 +102,8 @@ pub(crate) fn history<M: Model>(
             None if history.len() < workload.operations => {
                 let command = (workload.command)(random, process, history.len());
                 open[process] = Some((history.len(), None));
-                let (process, outcome) = (process as u64, Outcome::Unknown);
+                let process = process as u64;
+                let outcome = Outcome::Unknown;
                 history.push(Operation {
                     process,
                     command,

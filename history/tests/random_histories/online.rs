@@ -52,7 +52,8 @@ pub(crate) fn check_online<M: Model + Clone>(model: &M, history: &History<M>, is
 #[test]
 fn forgetting_old_operations_rarely_costs_a_verdict_and_never_changes_one() {
     let model = Register::new(0.into());
-    let (mut undecided, mut forgetting) = (0, 0);
+    let mut undecided = 0;
+    let mut forgetting = 0;
     let seeds = plain_or_gate(300, 2_000);
     for seed in 0..seeds as u64 {
         let workload =

@@ -26,8 +26,11 @@ fn record_so_many<M: Model>(
     loses_writes: bool,
     command: impl Fn(&mut Random, Value) -> M::Command,
 ) -> History<M> {
-    let (mut random, mut recorder, mut calls) = (Random(1), Recorder::new(), 0);
-    let (mut state, mut old) = (model.initial(), model.initial());
+    let mut random = Random(1);
+    let mut recorder = Recorder::new();
+    let mut calls = 0;
+    let mut state = model.initial();
+    let mut old = model.initial();
     let mut answers = vec![None; processes];
     while calls < operations {
         let process = random.below(processes);

@@ -24,7 +24,8 @@ struct Transaction {
 impl Transaction {
     /// Returns what the transaction reads from `state`, and the resulting state.
     fn run(&self, state: &State) -> (Vec<Vec<i64>>, State) {
-        let (mut reads, mut state) = (Vec::new(), state.clone());
+        let mut reads = Vec::new();
+        let mut state = state.clone();
         for &(list, element) in &self.accesses {
             match element {
                 Some(element) => state[list].push(element),
@@ -46,7 +47,8 @@ fn has_order(left: &[&Transaction], states: &mut Vec<State>, isolation: Isolatio
         return true;
     }
     (0..left.len()).any(|place| {
-        let (next, present) = (left[place], &states[states.len() - 1]);
+        let next = left[place];
+        let present = &states[states.len() - 1];
         let is_early = left.iter().any(|other| other.outcome.is_certain() && other.end < next.call);
         let oldest = if isolation == Isolation::SnapshotIsolation { 0 } else { states.len() - 1 };
         let fits = |snapshot: &State| {
@@ -78,17 +80,22 @@ fn is_allowed(history: &[Transaction], isolation: Isolation) -> bool {
 
 /// A history of a system that reads old snapshots. Some of these systems also ignore conflicts, or mix snapshots up.
 fn drawn_history(random: &mut Random) -> Vec<Transaction> {
-    let (mut states, mut history, mut elements) = (vec![State::default()], Vec::new(), 1..);
-    let (sloppiness, spread) = (random.below(4), 2 + random.below(12));
+    let mut states = vec![State::default()];
+    let mut history = Vec::new();
+    let mut elements = 1..;
+    let sloppiness = random.below(4);
+    let spread = 2 + random.below(12);
     for number in 0..3 + random.below(4) {
         let access = |_| (random.below(LISTS), elements.next().filter(|_| random.below(2) == 0));
         let accesses = [(); 4].map(access)[..2 + random.below(3)].to_vec();
-        let (call, end) = (20 + number - random.below(spread), 20 + number + random.below(spread));
-        // All times differ.
-        let (call, end) = (16 * call + number, 16 * end + 8 + number);
+        let call = 20 + number - random.below(spread);
+        let end = 20 + number + random.below(spread);
+        // Scale the times and add the number, so that no two of them are equal.
+        let call = 16 * call + number;
+        let end = 16 * end + 8 + number;
         let mut transaction = Transaction { accesses, outcome: Outcome::Unknown, call, end };
-        let (present, mut snapshot) =
-            (states[states.len() - 1].clone(), states[random.below(states.len())].clone());
+        let present = states[states.len() - 1].clone();
+        let mut snapshot = states[random.below(states.len())].clone();
         if sloppiness == 0 && !transaction.has_no_conflict(&snapshot, &present) {
             snapshot = present.clone();
         }

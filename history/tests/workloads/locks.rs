@@ -8,15 +8,21 @@ use std::time::Duration;
 
 const LEASE_MS: u64 = 100;
 
-/// The verdict on a server whose leases last so long. In each step, a client calls, is served, or gets its answer.
+/// The verdict on a server whose leases last `lease_ms`. In each step, a client calls, is served, or gets its answer.
 fn random_verdict(seed: u64, lease_ms: u64) -> Option<Rule> {
-    let (mut random, mut checker) = (Random(!seed), Checker::new(Promises::default(), &[]));
-    let (mut now, mut token, mut expiry, mut resource, mut held) = (0, 0, 0, 0, [0; 3]);
+    let mut random = Random(!seed);
+    let mut checker = Checker::new(Promises::default(), &[]);
+    let mut now = 0;
+    let mut token = 0;
+    let mut expiry = 0;
+    let mut resource = 0;
+    let mut held = [0; 3];
     let mut open: [Option<(usize, Command, Option<Answer>)>; 3] = Default::default();
     for _ in 0..300 {
         now += [0, 1, 3, 10, 60][random.below(5)];
         checker.set_time(Duration::from_millis(now));
-        let (client, key) = (random.below(3), "a".into());
+        let client = random.below(3);
+        let key = "a".into();
         match open[client].take() {
             None => {
                 let command = match random.below(3) {
@@ -35,11 +41,18 @@ fn random_verdict(seed: u64, lease_ms: u64) -> Option<Rule> {
                 match command {
                     Command::Acquire { .. } if expiry <= now => {
                         token += 1;
-                        (held[client], expiry, answer) = (token, now + lease_ms, Answer::Token(token));
+                        held[client] = token;
+                        expiry = now + lease_ms;
+                        answer = Answer::Token(token);
                     }
                     Command::Renew { .. } if holds => expiry = now + lease_ms,
                     Command::Use { .. } if resource <= held[client] => resource = held[client],
-                    Command::Release { .. } => (held[client], expiry) = (0, if holds { 0 } else { expiry }),
+                    Command::Release { .. } => {
+                        held[client] = 0;
+                        if holds {
+                            expiry = 0;
+                        }
+                    }
                     _ => answer = Answer::Accepted(false),
                 }
                 open[client] = Some((number, command, Some(answer)));

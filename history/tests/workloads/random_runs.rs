@@ -95,14 +95,20 @@ fn is_linearizable<M: Model + Default>(
     are_reads_stale: bool,
     convert: Conversion<M>,
 ) -> bool {
-    let (mut calls, mut history, mut settled) = (Vec::new(), Vec::new(), 0);
+    let mut calls = Vec::new();
+    let mut history = Vec::new();
+    let mut settled = 0;
     for (time, event) in (1..).zip(events) {
         match event {
             Event::Call(_, command) => {
                 calls.push((command, time, settled, &Outcome::Unknown, u64::MAX));
                 settled = if *command == Command::Settle { time } else { settled };
             }
-            Event::End(operation, outcome) => (calls[*operation].3, calls[*operation].4) = (outcome, time),
+            Event::End(operation, outcome) => {
+                let (.., call_outcome, call_end) = &mut calls[*operation];
+                *call_outcome = outcome;
+                *call_end = time;
+            }
         }
     }
     for (command, call, settled, outcome, end) in calls.into_iter().filter(|call| *call.0 != Command::Settle)

@@ -20,7 +20,9 @@ pub(crate) enum Event {
 }
 
 pub(crate) fn events(script: &str) -> Vec<Event> {
-    let (mut events, mut open, mut count) = (Vec::new(), BTreeMap::new(), 0);
+    let mut events = Vec::new();
+    let mut open = BTreeMap::new();
+    let mut count = 0;
     for step in script.split(';').map(str::trim) {
         let step = if step == "settle" { "0 settle" } else { step };
         let (call, answer_text) = step.split_once(" = ").unwrap_or((step, "ok"));
@@ -115,7 +117,8 @@ pub(crate) fn checked(events: &[Event], promises: &Promises, off: &[Rule]) -> Ch
 
 /// The anomaly of a script. Its rule must be the same if the checker only looks at the end.
 pub(crate) fn judged(script: &str, promises: &Promises, off: &[Rule]) -> Option<Anomaly> {
-    let (events, mut at_end) = (events(script), Checker::new(promises.clone(), off));
+    let events = events(script);
+    let mut at_end = Checker::new(promises.clone(), off);
     events.iter().for_each(|event| apply(&mut at_end, event));
     let anomaly = checked(&events, promises, off).finish().err();
     assert_eq!(

@@ -138,7 +138,8 @@ impl System {
 
     fn command(&mut self, workload: Workload) -> Command {
         let place = self.random.below(KEYS);
-        let (key, value) = (Value::from(place as i64), self.value());
+        let key = Value::from(place as i64);
+        let value = self.value();
         match (workload, self.random.below(8)) {
             (Workload::Register, 0..3) => Command::Read { key },
             (Workload::Register, 3..5) => Command::Write { key, value },
@@ -177,7 +178,8 @@ impl System {
 
     /// `None` if the request is refused. A client that does not wait gets no entries, and holds no message.
     fn carry_out(&mut self, client: usize, command: &Command, is_waiting: bool) -> Option<Answer> {
-        let (mut next, is_stale) = (self.state(false), self.promises.stale_register_reads);
+        let mut next = self.state(false);
+        let is_stale = self.promises.stale_register_reads;
         match command {
             Command::Read { key } => {
                 return Some(Answer::Value(self.state(is_stale).registers[place(key)].clone()));
@@ -220,7 +222,9 @@ impl System {
             Isolation::Serializable => accesses.iter().all(|access| matches!(access, ListAccess::Read(_))),
             _ => true,
         };
-        let (mut view, mut next, mut reads) = (self.state(may_be_stale), self.state(false), Vec::new());
+        let mut view = self.state(may_be_stale);
+        let mut next = self.state(false);
+        let mut reads = Vec::new();
         for access in accesses {
             match access {
                 ListAccess::Append(list, _) if view.lists[place(list)] != next.lists[place(list)] => {
@@ -288,7 +292,8 @@ impl System {
         let number = ready[self.random.below(ready.len())];
         client.into_iter().for_each(|client| self.clients[client].held = Some(number));
         let (value, is_taken, is_removed) = &mut self.messages[number];
-        (*is_taken, *is_removed) = (true, *is_removed || self.promises.takes_remove);
+        *is_taken = true;
+        *is_removed |= self.promises.takes_remove;
         Answer::Value(value.clone())
     }
 }

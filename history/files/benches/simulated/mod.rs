@@ -28,13 +28,15 @@ pub(crate) fn simulate(
     let mut recorder = Recorder::new();
     let mut registers = vec![register.initial(); keys];
     let mut open: Vec<Option<Open>> = (0..clients).map(|_| None).collect();
-    let (mut called, mut ended) = (0, 0);
+    let mut called = 0;
+    let mut ended = 0;
     while ended < operations {
         let client = random.below(clients);
         match &mut open[client] {
             None if called == operations => {}
             slot @ None => {
-                let (key, command) = (random.below(keys), command(&mut random, called));
+                let key = random.below(keys);
+                let command = command(&mut random, called);
                 let keyed = KeyedCommand { key: (key as i64).into(), command: command.clone() };
                 recorder.call(client as u64, keyed).expect("no operation is open");
                 *slot = Some(Open { key, command, answer: None });

@@ -303,7 +303,8 @@ mod tests {
 
     /// Returns whether the text has the usual spelling.
     fn assert_same_event(reader: &Reader, text: &str) -> bool {
-        let (mut usual, mut events) = (Event::blank(), 0);
+        let mut usual = Event::blank();
+        let mut events = 0;
         let Some(length) = reader.read_usual(text, &mut usual) else { return false };
         let general = reader.clone().read_any(text, false, &mut |event| {
             assert_eq!(*event, usual, "{text:?}");

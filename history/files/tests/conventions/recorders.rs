@@ -27,7 +27,8 @@ pub(super) fn in_each_layout(header: &str, rows: &[&str]) -> Vec<String> {
         Vec::from_iter(rows.lines().map(|row| format!("{{{}}}", map(row)))).join(",\n")
     };
     let layouts = [whole, events].map(|table| {
-        let (json, edn) = (maps(&table, |name| format!("{name:?}:")), maps(&table, |name| format!(":{name}")));
+        let json = maps(&table, |name| format!("{name:?}:"));
+        let edn = maps(&table, |name| format!(":{name}"));
         let in_object = format!(r#"{{"faults": [{{"kind": "crash", "start": 1, "end": 2}}], "run": {{"ops": [{json}]}}, "seed": 7}}"#);
         [table, json, in_object, format!("{{:history [{edn}]}}"), edn]
     });
@@ -159,7 +160,8 @@ fn a_row_may_start_like_a_comment() {
 #[test]
 fn a_transaction_may_follow_its_key_and_start_a_read_without_nil() {
     for (key, expected) in [(7, "ok list-append"), (8, "violation list-append")] {
-        let (append, read) = ("[7 [[:append 1 2]]]", format!("[{key} [[:r 1]]]"));
+        let append = "[7 [[:append 1 2]]]";
+        let read = format!("[{key} [[:r 1]]]");
         assert_in_each_format(
             expected,
             &[["txn", append, append], ["txn", &read, &read.replace('1', "1 [2]")]],

@@ -84,8 +84,16 @@ fn dates_are_compared_only_if_their_zones_can_be() {
         ("Z", "+01:00[Europe/Paris]", "ok"),
     ] {
         let date = |second, zone| format!("2030-01-02 03:04:0{second}{zone}");
-        let (a, b) = ([1, 2].map(|second| date(second, writer)), [3, 4].map(|second| date(second, writer)));
-        let file = stale_read([&a[0], &a[1], &b[0], &b[1], &date(5, reader), &date(6, writer)]);
+        let first_write = [1, 2].map(|second| date(second, writer));
+        let second_write = [3, 4].map(|second| date(second, writer));
+        let file = stale_read([
+            &first_write[0],
+            &first_write[1],
+            &second_write[0],
+            &second_write[1],
+            &date(5, reader),
+            &date(6, writer),
+        ]);
         assert_eq!(firm_verdict(&file), expected, "{file}");
         assert_eq!(warnings(&file).concat().contains("time zone"), expected == "undecided", "{file}");
     }

@@ -55,8 +55,8 @@ fn a_violation_names_the_file_and_the_line_of_each_operation() {
 
 #[test]
 fn clients_with_one_name_in_two_files_stay_apart() {
-    let (first, second) =
-        ("0,invoke,write,a,1\n0,ok,write,,5\n0,invoke,write,b,6\n", "0,invoke,read,,2\n0,ok,read,a,3\n");
+    let first = "0,invoke,write,a,1\n0,ok,write,,5\n0,invoke,write,b,6\n";
+    let second = "0,invoke,read,,2\n0,ok,read,a,3\n";
     let report = joined(&[first, second]).unwrap().report;
     assert_eq!((result(&[first, second]).as_str(), report.operations, report.abandoned), ("ok", 3, 0));
     assert!(result(&[first, "0,ok,write,,7\n"]).starts_with("b: "));

@@ -31,7 +31,8 @@ fn a_usual_word_for_no_value_is_nil() {
 
 #[test]
 fn a_word_that_is_written_anywhere_is_a_value() {
-    let (write, read) = (["write", r#""none""#, "nil"], ["read", "nil", r#""none""#]);
+    let write = ["write", r#""none""#, "nil"];
+    let read = ["read", "nil", r#""none""#];
     assert_in_each_format("ok register", &[write, read]);
     assert_in_each_format("violation register --value nil=none", &[write, DELETE, read]);
     assert_in_each_format("violation register --initial none", &[read, write]);

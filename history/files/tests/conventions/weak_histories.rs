@@ -33,7 +33,8 @@ fn a_history_without_values_is_named() {
     let part = "no written value was recorded";
     assert_unchecked(part, &table("1,write,x,,10,20,ok\n3,write,y,,35,,info\n2,read,x,,50,60,ok\n"));
     for nothing in ["nil", r#""""#, r#""N/A""#] {
-        let (write, read) = (format!("[[:w 1 {nothing}]]"), format!("[[:r 1 {nothing}]]"));
+        let write = format!("[[:w 1 {nothing}]]");
+        let read = format!("[[:r 1 {nothing}]]");
         assert_unchecked(part, &in_each_format(&[["write", nothing, nothing], ["read", "nil", nothing]])[1]);
         assert_unchecked(part, &in_each_format(&[["txn", &write, &write], ["txn", &read, &read]])[1]);
     }

@@ -23,7 +23,8 @@ impl RandomHistory {
         let has_cas = random.below(3) == 0;
         for number in 0..6 + random.below(14) {
             let key = random.below(keys.len());
-            let (state, new) = (&mut states[key], Value::from(&*format!("v{number}")));
+            let state = &mut states[key];
+            let new = Value::from(&*format!("v{number}"));
             let (command, answer) = match random.below(if has_cas { 6 } else { 4 }) {
                 0 | 1 => (RegisterCommand::Read, RegisterAnswer::Value(state.clone())),
                 4 if *state != Value::Nil => {
@@ -41,7 +42,8 @@ impl RandomHistory {
                 *state = written(&command).expect("it is no read");
             }
             let moment = 100 + 10 * number as u64;
-            let (call, end) = (moment - random.below(12) as u64, moment + 1 + random.below(12) as u64);
+            let call = moment - random.below(12) as u64;
+            let end = moment + 1 + random.below(12) as u64;
             let process = (number % CLIENTS) as u64;
             keys[key].1.push(Operation { process, command, outcome, call, end, position: None });
         }

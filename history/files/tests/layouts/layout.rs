@@ -119,7 +119,8 @@ impl Layout {
     /// The options that describe the layout.
     pub(crate) fn options(&self) -> FileOptions {
         let mut options = FileOptions::default();
-        let (reading, ([outcome, _], [ok, fail, unknown])) = (&mut options.reading, OUTCOMES[self.outcomes]);
+        let reading = &mut options.reading;
+        let ([outcome, _], [ok, fail, unknown]) = OUTCOMES[self.outcomes];
         let inside = |map, name: &str| if self.is_nested { format!("{map}.{name}") } else { name.to_owned() };
         let role = match outcome {
             "bounced" => Role::Failed,
@@ -148,7 +149,8 @@ impl Layout {
         };
         reading.outcomes = words.into_iter().filter_map(|(kind, word)| Some((kind, word?))).collect();
         reading.values.extend(self.nil.map(|nil| (ValueMeaning::Nil, nil.to_owned())));
-        (reading.is_nil_unknown, reading.uses_times) = (Some(false), Some(true));
+        reading.is_nil_unknown = Some(false);
+        reading.uses_times = Some(true);
         options.confirmed = vec![Convention::FailedCasComparedNothing, Convention::SameTimeIsConcurrent];
         options
     }

@@ -68,7 +68,10 @@ fn seeds() -> std::ops::Range<u64> {
 
 #[test]
 fn no_layout_gets_a_wrong_verdict() {
-    let (mut right, mut undecided, mut refused, mut violations) = (0, 0, 0, 0);
+    let mut right = 0;
+    let mut undecided = 0;
+    let mut refused = 0;
+    let mut violations = 0;
     let mut wrong = Vec::new();
     for seed in seeds() {
         let random = &mut Random(seed);
@@ -104,20 +107,25 @@ fn no_layout_gets_a_wrong_verdict() {
 #[ignore = "slow: takes several CPU-seconds"]
 fn a_flag_that_confirms_a_guess_keeps_the_verdict() {
     let passes = |result: &FileReport| matches!(result.report.verdict, ReportedVerdict::Linearizable);
-    let (mut wrong, mut confirmed, mut unconfirmed) = (Vec::new(), 0, 0);
+    let mut wrong = Vec::new();
+    let mut confirmed = 0;
+    let mut unconfirmed = 0;
     for seed in seeds() {
         let random = &mut Random(seed);
         let history = RandomHistory::new(random);
         for number in 0..LAYOUTS_PER_HISTORY {
             let mut layout = Layout::new(random);
             layout.returns_values = number % 2 == 0;
-            let (file, mut options) = (layout.write(&history), FileOptions::default());
+            let file = layout.write(&history);
+            let mut options = FileOptions::default();
             let Ok(mut result) = check(&file, &options) else { continue };
-            let (expected, mut given) = (passes(&result), Vec::new());
+            let expected = passes(&result);
+            let mut given = Vec::new();
             loop {
                 let offered = result.dependences.iter().map(|dependence| dependence.confirmation.clone());
                 let (lacking, mut sets): (Vec<_>, Vec<_>) = offered.partition(String::is_empty);
-                (confirmed, unconfirmed) = (confirmed + sets.len(), unconfirmed + lacking.len());
+                confirmed += sets.len();
+                unconfirmed += lacking.len();
                 if sets.is_empty() {
                     break;
                 }
@@ -182,7 +190,8 @@ fn flags_describe_each_layout() {
         let expected = history.is_linearizable_from_some_values();
         for _ in 0..LAYOUTS_PER_HISTORY {
             let layout = Layout::new(random);
-            let (file, mut options) = (layout.write(&history), layout.options());
+            let file = layout.write(&history);
+            let mut options = layout.options();
             options.is_initial_unknown = true;
             let verdict = verdict_of(&file, options);
             let is_right =
@@ -196,7 +205,8 @@ fn flags_describe_each_layout() {
 #[test]
 fn unknown_first_values_give_the_verdict_of_the_best_ones() {
     let mut options = FileOptions::default();
-    (options.is_initial_unknown, options.reading.is_nil_unknown) = (true, Some(false));
+    options.is_initial_unknown = true;
+    options.reading.is_nil_unknown = Some(false);
     for seed in 0..10 * seeds().end {
         let history = RandomHistory::new(&mut Random(seed));
         let file = Layout::plain().write(&history);

@@ -21,7 +21,8 @@ fn checked(script: &str, time: &str) -> FileReport {
         }
     }
     events.sort();
-    let (file, mut options) = (String::from_iter(events.into_iter().map(|it| it.1)), FileOptions::default());
+    let file = String::from_iter(events.into_iter().map(|it| it.1));
+    let mut options = FileOptions::default();
     options.rules = Some(Rules::new([Workload::Lock]));
     check_file(&mut || Ok(Box::new(Cursor::new(file.clone()))), true, &options).unwrap()
 }
