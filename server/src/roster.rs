@@ -215,7 +215,8 @@ mod tests {
 
     #[test]
     fn a_founder_listens_only_to_its_own_cluster() {
-        let ([one, _, three], [foreign, ..]) = (cluster(10), cluster(20));
+        let [one, _, three] = cluster(10);
+        let [foreign, ..] = cluster(20);
         assert_eq!(three.admit(THREE, &caller(ONE, &one)), Ok(three.clone()));
         for stranger in [foreign, Roster::restored(ONE), Roster::upgrading(ONE, Directories::new())] {
             assert_eq!(three.admit(THREE, &caller(ONE, &stranger)), Err(Rejection::OtherCluster));
@@ -227,7 +228,9 @@ mod tests {
 
     #[test]
     fn a_new_server_belongs_to_the_cluster_that_sends_its_first_snapshot() -> Result<(), Rejection> {
-        let ([one, two, _], [foreign, ..], blank) = (cluster(10), cluster(20), Roster::blank());
+        let [one, two, _] = cluster(10);
+        let [foreign, ..] = cluster(20);
+        let blank = Roster::blank();
         assert_eq!(blank.admit(FOUR, &caller(ONE, &foreign))?, blank, "a call alone decides nothing");
         assert_eq!(
             one.admit(ONE, &caller(FOUR, &blank))?,
@@ -254,11 +257,12 @@ mod tests {
 
     #[test]
     fn an_id_is_never_given_to_a_second_directory() -> Result<(), Rejection> {
-        let ([one, two, _], blank) = (cluster(10), Roster::blank());
+        let [one, two, _] = cluster(10);
+        let blank = Roster::blank();
         assert_eq!(one.admit(ONE, &caller(THREE, &blank)), Err(Rejection::ReusedId(THREE)));
         assert_eq!(blank.join(THREE, &caller(ONE, &one)), Err(Rejection::ReusedId(THREE)));
-        let (first, second) =
-            (blank.join(FOUR, &caller(ONE, &one))?, Roster::blank().join(FOUR, &caller(TWO, &two))?);
+        let first = blank.join(FOUR, &caller(ONE, &one))?;
+        let second = Roster::blank().join(FOUR, &caller(TWO, &two))?;
         let one = one.admit(ONE, &caller(FOUR, &first))?;
         assert_eq!(one.admit(ONE, &caller(FOUR, &second)), Err(Rejection::ReusedId(FOUR)));
         Ok(())

@@ -75,7 +75,8 @@ mod tests {
         let abandoned = path(&format!("{PREFIX}abandoned"));
         fs::create_dir_all(abandoned.join("1")).expect("the directory can be created");
         fs::write(abandoned.join("1").join("log"), "an entry").expect("the file can be written");
-        let (other, file) = (path("other"), path(&format!("{PREFIX}file")));
+        let other = path("other");
+        let file = path(&format!("{PREFIX}file"));
         fs::create_dir(&other).expect("the directory can be created");
         fs::write(&file, "").expect("the file can be written");
         let link = path(&format!("{PREFIX}link"));

@@ -191,7 +191,8 @@ async fn pieces_that_are_not_read_make_room_for_other_readers() {
     let (_root, server) = server();
     write_large_fields(&mut client(&server), "a", 30).await;
     let before = peak_memory(&server.child);
-    let (channel, mut unread) = (connect(&server).await, JoinSet::new());
+    let channel = connect(&server).await;
+    let mut unread = JoinSet::new();
     for _ in 0..40 {
         unread.spawn(execute(channel.clone(), "ExecuteInPieces", [request("HGETALL a")], true));
     }
@@ -256,7 +257,8 @@ async fn a_burst_of_new_sessions_ends_none_from_the_same_address() {
     let session = open_session(&server).await;
     let mut attempts = JoinSet::new();
     for _ in 0..16 {
-        let (endpoints, address) = (endpoints.clone(), server.address.clone());
+        let endpoints = endpoints.clone();
+        let address = server.address.clone();
         attempts.spawn(async move {
             let mut opened = 0;
             for _ in 0..400 {
@@ -324,12 +326,14 @@ async fn an_overloaded_server_refuses_requests_limits_its_memory_and_recovers() 
     const UNKNOWN_SESSIONS: u64 = 1 << 40;
     let command = |value: Vec<u8>| kv::Command::Set { key: Bytes::from("a"), value: Bytes::from(value) };
     client.execute(command(vec![b'x'])).await.expect("the server answers");
-    let (mut tasks, refused) = (tokio::task::JoinSet::new(), Arc::new(AtomicU64::new(0)));
+    let mut tasks = tokio::task::JoinSet::new();
+    let refused = Arc::new(AtomicU64::new(0));
     for connection in 0..8 {
         let endpoints = Endpoints::new(vec![], None);
         for sequence in 1..=300 {
-            let (endpoints, address, refused) =
-                (endpoints.clone(), server.address.clone(), Arc::clone(&refused));
+            let endpoints = endpoints.clone();
+            let address = server.address.clone();
+            let refused = Arc::clone(&refused);
             let operation = Operation::Command(command(vec![b'x'; 4 << 10]));
             let request = Request { session: SessionId(UNKNOWN_SESSIONS + connection), sequence, operation };
             tasks.spawn(async move {

@@ -54,7 +54,8 @@ mod tests {
 
     #[test]
     fn percentiles_are_rounded_up_and_pauses_are_exact() {
-        let (mut latencies, begun) = (Latencies::default(), Instant::now());
+        let mut latencies = Latencies::default();
+        let begun = Instant::now();
         assert_eq!((latencies.percentile(50), latencies.longest_pause()), (None, None));
         (1..100)
             .chain([4_097])

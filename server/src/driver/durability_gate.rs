@@ -84,7 +84,8 @@ mod tests {
         let mut gate = DurabilityGate::default();
         let mut log = vec![];
         for step in steps.split(' ') {
-            let (mut writes, mut sends) = (vec![], vec![]);
+            let mut writes = vec![];
+            let mut sends = vec![];
             let number = || Term(step[1..].parse().expect("a message has a number"));
             let message = |term| Message {
                 from: NodeId::new(1),

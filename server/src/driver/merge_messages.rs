@@ -95,7 +95,8 @@ mod tests {
     /// Entries `first..=last` of term 3, after the one before the first.
     fn append(to: u64, first: u64, last: u64, round: u64) -> Message {
         let entry = |index| Entry { id: EntryId::new(3, index), payload: Payload::Noop };
-        let (prev, commit) = (EntryId::new(3, first - 1), LogIndex(last - 1));
+        let prev = EntryId::new(3, first - 1);
+        let commit = LogIndex(last - 1);
         let entries = (first..=last).map(entry).collect();
         message(to, Body::AppendEntries { prev, entries, commit, round: Round(round) })
     }

@@ -54,8 +54,11 @@ mod tests {
     #[test]
     fn a_decoded_state_counts_only_if_it_is_the_undamaged_one_that_the_log_names()
     -> Result<(), Box<dyn Error>> {
-        let (root, identity) = (tempfile::tempdir()?, Identity { cluster: 7, node: NodeId::new(1) });
-        let (path, state, other) = (root.path().join("data"), large_state(1), large_state(2).encode());
+        let root = tempfile::tempdir()?;
+        let identity = Identity { cluster: 7, node: NodeId::new(1) };
+        let path = root.path().join("data");
+        let state = large_state(1);
+        let other_state = large_state(2).encode();
         let durable = DurableState::founding(Membership::new([identity.node]), state.encode());
         FileStorage::create(&path, identity, durable)?;
         let start = || -> Result<_, ServerError> {
@@ -63,7 +66,7 @@ mod tests {
             Ok(decoded.map(|state| state.hash()))
         };
         let write =
-            |index, number| fs::write(path.join(File::Snapshot { index, number }.to_string()), &*other);
+            |index, number| fs::write(path.join(File::Snapshot { index, number }.to_string()), &*other_state);
         write(0, 1)?;
         assert_eq!(start()?, None, "a crash came while the first start moved the state into this file");
         write(9, 2)?;

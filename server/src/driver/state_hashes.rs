@@ -126,7 +126,8 @@ mod tests {
 
     #[test]
     fn servers_at_different_entries_are_not_compared() {
-        let (own, other) = (hashes(10, 99), hashes(12, 5));
+        let own = hashes(10, 99);
+        let other = hashes(12, 5);
         assert!(other.compare(NodeId::new(2), &own.samples()).is_empty());
         assert!(other.different().is_empty());
     }

@@ -53,7 +53,8 @@ mod tests {
 
     #[test]
     fn a_caller_can_open_a_burst_of_sessions_and_then_one_per_interval() {
-        let (rate, now) = (SessionRate::default(), Instant::now());
+        let rate = SessionRate::default();
+        let now = Instant::now();
         let [one, other] = [1, 2].map(Origin);
         let opened = |origin, now| (0..10_000).filter(|_| rate.allows(origin, now)).count();
         assert_eq!(opened(one, now), BURST as usize);
@@ -64,7 +65,8 @@ mod tests {
 
     #[test]
     fn the_number_of_remembered_callers_is_limited() {
-        let (rate, now) = (SessionRate::default(), Instant::now());
+        let rate = SessionRate::default();
+        let now = Instant::now();
         (0..10_000).for_each(|hash| assert!(rate.allows(Origin(hash), now)));
         assert!(lock_unpoisoned(&rate.0).len() <= ORIGINS_MAX);
     }

@@ -165,7 +165,8 @@ fn a_watch_of_the_health_gets_only_changes_and_ends_with_the_server() -> Result<
 #[test]
 fn a_founder_serves_metrics_while_it_waits() -> std::io::Result<()> {
     let root = tempfile::tempdir()?;
-    let (addresses, [metrics, ..]) = (free_addresses(), free_addresses());
+    let addresses = free_addresses();
+    let [metrics, ..] = free_addresses();
     let child =
         member(root.path(), 1, &addresses).args(["--metrics", &metrics]).stderr(Stdio::null()).spawn()?;
     let mut server = ServerProcess { child, address: addresses[0].clone() };

@@ -27,7 +27,9 @@ impl Cluster {
         let ids = [1, 2, 3].map(NodeId::new);
         let disk = || MemoryStorage::new(founding_disk::<Store>(Membership::new(ids), Limits::default()));
         let disks = ids.map(|id| (id, disk())).into();
-        let (network, faults, servers) = (InProcessNetwork::new(), NetworkFaults::new(), BTreeMap::new());
+        let network = InProcessNetwork::new();
+        let faults = NetworkFaults::new();
+        let servers = BTreeMap::new();
         let mut cluster = Self { network, faults, disks, servers };
         ids.into_iter().for_each(|id| cluster.start(id));
         cluster
@@ -142,7 +144,8 @@ async fn a_server_that_needs_compacted_entries_gets_a_snapshot() {
     let follower = cluster.network.handle(away).expect("the server has started");
     let caught_up = async {
         loop {
-            let (leader, follower) = (handle.status().await, follower.status().await);
+            let leader = handle.status().await;
+            let follower = follower.status().await;
             if let (Ok(leader), Ok(follower)) = (leader, follower)
                 && follower.applied == leader.applied
             {

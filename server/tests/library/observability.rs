@@ -67,7 +67,8 @@ async fn the_store_is_healthy_while_the_server_runs_and_knows_a_leader() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_server_that_waits_for_the_other_founders_is_not_serving() {
-    let ((first, one), (second, two)) = (listener().await, listener().await);
+    let (first, one) = listener().await;
+    let (second, two) = listener().await;
     let founder = |node, address: &str, other, other_address: &str| Founder {
         application: ApplicationName::STORE,
         identity: Identity { cluster: 7, node: NodeId::new(node) },

@@ -86,7 +86,8 @@ async fn each_command_runs_once_while_leaders_stop() -> Result {
 #[tokio::test]
 async fn a_server_restarts_from_its_snapshot_and_its_log() -> Result {
     let (mut cluster, _) = start(1).await?;
-    let (mut client, handle) = (cluster.client(), cluster.handle(ONE).expect("it runs"));
+    let mut client = cluster.client();
+    let handle = cluster.handle(ONE).expect("it runs");
     let covered = handle.status().await.expect("it runs").last;
     handle.instruct(Instruction::TakeSnapshot).await.expect("it takes a snapshot");
     client.execute(Edit::Append('b')).await?;

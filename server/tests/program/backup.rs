@@ -70,7 +70,8 @@ async fn a_backup_shows_one_moment_after_all_acknowledged_writes() {
         let backup = endpoints.save_backup(&address, &root.path().join(round.to_string())).await;
         let state = backup.expect("the server runs").state.read().expect("it is in memory");
         let state = StateMachine::decode(&state).expect("it was checked");
-        let (a, b) = (number(&state, "a"), number(&state, "b"));
+        let a = number(&state, "a");
+        let b = number(&state, "b");
         assert!(before <= b && (a == b || a == b + 1), "{before} were acknowledged, a is {a} and b is {b}");
     }
     writer.abort();
@@ -138,7 +139,8 @@ fn fail(arguments: &[impl AsRef<OsStr> + Debug]) -> String {
 fn a_new_cluster_starts_from_a_backup_and_grows() {
     let root = tempfile::tempdir().expect("the directory can be created");
     let path = |name: &str| root.path().join(name).to_str().expect("the path is UTF-8").to_owned();
-    let (file, data) = (path("backup"), path("new"));
+    let file = path("backup");
+    let data = path("new");
     let old = ServerProcess::start(&root.path().join("old"), "1", &[]);
     let execute = |address: &str, line: &str| succeed(&["client", "--endpoints", address, "--command", line]);
     execute(&old.address, "SET ship Beagle");
@@ -173,7 +175,8 @@ fn a_cluster_that_has_lost_its_majority_continues_from_a_survivor() {
     let endpoints = addresses.join(",");
     succeed(&["client", "--endpoints", &endpoints, "--command", "SET ship Beagle"]);
     let recover = |node: &str, lost| {
-        let (file, data) = (path(&format!("backup-{node}")), path(node));
+        let file = path(&format!("backup-{node}"));
+        let data = path(node);
         ["backup", "recover", &file, "--id", node, "--data", &data, "--lost", lost].map(str::to_owned)
     };
     assert!(fail(&recover("1", "2,3")).contains("in use by another process"));

@@ -48,20 +48,21 @@ async fn append_and_read(proxy: &Proxy, key: Bytes, text: &str) -> (Outcome<Regi
     let minute = Duration::from_secs(60);
     let settings = Settings { operation_timeout: minute, attempt_timeout: minute };
     let mut client = Client::new(Endpoints::new(vec![proxy.address.clone()], None), settings);
-    let (mut history, valid) = (Recorder::new(), "each process has one operation");
-    history.call(1, RegisterCommand::Append(text.into())).expect(valid);
+    let mut history = Recorder::new();
+    let why_valid = "each process has one operation";
+    history.call(1, RegisterCommand::Append(text.into())).expect(why_valid);
     let outcome = match client.execute(Command::Append { key: key.clone(), value: Bytes::from(text) }).await {
         Ok(_) => Outcome::Ok(RegisterAnswer::Ok),
         Err(ClientError::Unavailable { .. } | ClientError::Refused { .. }) => Outcome::Failed,
         Err(ClientError::Unknown { .. }) => Outcome::Unknown,
     };
-    history.end(1, outcome.clone()).expect(valid);
-    history.call(2, RegisterCommand::Read).expect(valid);
+    history.end(1, outcome.clone()).expect(why_valid);
+    history.call(2, RegisterCommand::Read).expect(why_valid);
     let value = match client.execute(Command::Get { key }).await.expect("reads pass the proxy") {
         Answer::Value(value) => Value::Text(String::from_utf8_lossy(&value).as_ref().into()),
         _ => Value::Nil,
     };
-    history.end(2, Outcome::Ok(RegisterAnswer::Value(value))).expect(valid);
+    history.end(2, Outcome::Ok(RegisterAnswer::Value(value))).expect(why_valid);
     let verdict = check(&Register::new(Value::Nil), &history.finish(), Budget::default());
     (outcome, matches!(verdict, Ok(Verdict::Linearizable(_))))
 }
@@ -122,7 +123,8 @@ async fn the_status_of_a_proxy_leaves_the_outcome_of_each_instruction_unknown() 
     use Code::{InvalidArgument, OutOfRange, PermissionDenied, ResourceExhausted, Unimplemented};
     let (_server, address) = server_of(7, 1, None).await;
     let proxy = Proxy::start(&address).await;
-    let (endpoints, node) = (Endpoints::new(Vec::new(), None), NodeId::new(2));
+    let endpoints = Endpoints::new(Vec::new(), None);
+    let node = NodeId::new(2);
     let mut results = vec![
         endpoints.transfer_leadership(&proxy.address, node).await,
         endpoints.take_snapshot(&proxy.address).await,

@@ -27,7 +27,8 @@ fn client(server: &ServerProcess) -> Client<Endpoints> {
 async fn write_hash(server: &ServerProcess, key: &str, fields: u8) -> Result<Vec<proto::Pair>> {
     let pairs =
         (0..fields).map(|number| proto::Pair { field: vec![number], value: vec![b'a' + number; MEBIBYTE] });
-    let (pairs, mut client) = (Vec::from_iter(pairs), client(server));
+    let pairs = Vec::from_iter(pairs);
+    let mut client = client(server);
     for pair in &pairs {
         let pairs = vec![(Bytes::new(&pair.field), Bytes::new(&pair.value))];
         client.execute(Command::HSet { key: Bytes::from(key), pairs }).await?;

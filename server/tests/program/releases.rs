@@ -56,9 +56,10 @@ async fn assert_has_the_stored_answers(addresses: &[String], name: &str) -> Resu
     Ok(())
 }
 
-/// The hash of the server's own state, as soon as it has caught up with a leader.
+/// Waits until the server has caught up with a leader, and returns the hash of its own state.
 async fn state_hash(address: &str) -> Result<u64> {
-    let (root, deadline) = (tempfile::tempdir()?, Instant::now() + TIMEOUT);
+    let root = tempfile::tempdir()?;
+    let deadline = Instant::now() + TIMEOUT;
     loop {
         match Endpoints::new(vec![], None).save_backup(address, &root.path().join("backup")).await {
             Ok(backup) => return Ok(backup.summary::<Store>(ApplicationName::STORE)?.state_hash),
@@ -70,7 +71,8 @@ async fn state_hash(address: &str) -> Result<u64> {
 
 /// Starts the three servers of an archive. `hash` covers the sessions, too.
 async fn assert_cluster_opens(archive: &str, storage: &str, hash: u64) -> Result {
-    let (root, addresses) = (unpack(archive)?, free_addresses());
+    let root = unpack(archive)?;
+    let addresses = free_addresses();
     let members = || ["1", "2", "4"].into_iter().zip(&addresses);
     let peers = Vec::from_iter(members().map(|(id, address)| format!("{id}={address}"))).join(",");
     let mut servers = vec![];
@@ -126,7 +128,8 @@ async fn a_backup_of_the_store_is_restored() -> Result {
 }
 
 async fn assert_backup_is_restored(name: &str) -> Result {
-    let (root, backup) = (tempfile::tempdir()?, stored(name));
+    let root = tempfile::tempdir()?;
+    let backup = stored(name);
     let data = root.path().join("data");
     let mut restore = program();
     restore
@@ -200,7 +203,8 @@ async fn the_directory_of_another_application_opens() -> Result {
 
 #[test]
 fn a_backup_of_another_application_is_restored() -> Result {
-    let (root, backup) = (tempfile::tempdir()?, stored("2111e44/text.backup"));
+    let root = tempfile::tempdir()?;
+    let backup = stored("2111e44/text.backup");
     let summary = Backup::read(&backup)?.summary::<Text>(ApplicationName::new("text"))?;
     assert_eq!(summary.state_hash, 0x4f09c50f9ce343c5);
     let data = root.path().join("data");

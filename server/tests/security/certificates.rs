@@ -112,7 +112,8 @@ async fn clients_reject_a_server_without_a_server_certificate() {
 #[test]
 fn a_private_key_may_be_shared_only_with_its_group() -> io::Result<()> {
     let root = tempfile::tempdir()?;
-    let (file, link) = (root.path().join("file"), root.path().join("link"));
+    let file = root.path().join("file");
+    let link = root.path().join("link");
     fs::write(&file, "")?;
     symlink(&file, &link)?;
     for (mode, refused) in [(0o600, false), (0o440, false), (0o660, false), (0o644, true), (0o602, true)] {
@@ -128,7 +129,8 @@ fn a_private_key_may_be_shared_only_with_its_group() -> io::Result<()> {
 /// Without this check, the server would run, but would reject every connection or be rejected itself.
 #[test]
 fn a_server_detects_that_its_own_certificate_is_not_usable() {
-    let (authority, foreign) = (Authority::new(), Authority::new());
+    let authority = Authority::new();
+    let foreign = Authority::new();
     assert!(authority.tls(CertificateRole::Node(ONE)).check(ONE).is_ok());
     let names = [CertificateRole::Node(ONE).name(CLUSTER), format!("server.{CLUSTER}")];
     let (certificate, _) = authority.credentials(&names, false);
@@ -169,7 +171,8 @@ async fn a_certificate_permits_only_the_roles_in_its_names() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn renewed_certificates_apply_to_new_connections() {
-    let (old, new) = (Authority::new(), Authority::new());
+    let old = Authority::new();
+    let new = Authority::new();
     let tls = old.tls(CertificateRole::Node(ONE));
     let (_server, address) = server(1, Some(tls.clone())).await;
     assert_eq!(execute(&address, Some(old.tls(CertificateRole::Client)), "SET a 1").await, "OK");
@@ -187,7 +190,8 @@ async fn renewed_certificates_apply_to_new_connections() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn sighup_does_not_install_a_certificate_that_nobody_can_connect_to() -> io::Result<()> {
-    let (authority, root) = (Authority::new(), tempfile::tempdir()?);
+    let authority = Authority::new();
+    let root = tempfile::tempdir()?;
     let install = |usages: &[ExtendedKeyUsagePurpose]| {
         let (certificate, key) = authority.server_credentials(usages);
         for (name, text) in [("ca", &authority.certificate), ("cert", &certificate), ("key", &key)] {

@@ -63,15 +63,17 @@ fn a_spare_segment_is_reused_once_and_has_only_zeros() -> Result {
 #[test]
 fn a_file_that_an_operator_has_linked_replaced_or_deleted_is_not_reused() -> Result {
     let (root, directory) = new_directory()?;
-    let (link, name) = (root.path().join("link"), directory.join(&spare_name(File::Segment(1))));
+    let link = root.path().join("link");
+    let spare_path = directory.join(&spare_name(File::Segment(1)));
     let mut spare = SpareFiles::new(Arc::clone(&directory));
     spare.add_segment(1, |path| fs::hard_link(path, &link))?;
     assert!(spare.next_segment()?.is_empty());
     assert!(fs::read(&link)? == OLD, "a copy that was made with links stays as it is");
-    let changes: [&dyn Fn() -> io::Result<()>; 3] =
-        [&|| fs::remove_file(&name), &|| fs::hard_link(&name, root.path().join("later link")), &|| {
-            fs::rename(&link, &name)
-        }];
+    let changes: [&dyn Fn() -> io::Result<()>; 3] = [
+        &|| fs::remove_file(&spare_path),
+        &|| fs::hard_link(&spare_path, root.path().join("later link")),
+        &|| fs::rename(&link, &spare_path),
+    ];
     for change in changes {
         spare.add_segment(1, |_| Ok(()))?;
         change()?;
@@ -113,7 +115,8 @@ fn snapshot(index: u64) -> File {
 
 /// Writes a snapshot, which replaces the earlier ones.
 fn write_snapshot(files: &mut OpenFiles, index: u64, bytes: &[u8]) -> Result<Arc<dyn StateSource>> {
-    let (mut disk, file) = (files.snapshot_files().disk(), snapshot(index));
+    let mut disk = files.snapshot_files().disk();
+    let file = snapshot(index);
     disk.perform(DiskOperation::Create(file))?;
     disk.perform(DiskOperation::Write { file, offset: 0, bytes: bytes.to_vec().into() })?;
     let source = disk.open(file)?;
@@ -141,7 +144,8 @@ fn a_replaced_snapshot_is_overwritten_only_after_its_last_reader() -> Result {
 fn a_snapshot_that_is_replaced_while_it_is_written_is_no_failure_of_the_disk() -> Result {
     let (_root, directory) = new_directory()?;
     let mut files = OpenFiles::new(directory);
-    let (mut slow, file) = (files.snapshot_files().disk(), snapshot(1));
+    let mut slow = files.snapshot_files().disk();
+    let file = snapshot(1);
     slow.perform(DiskOperation::Create(file))?;
     let _received = write_snapshot(&mut files, 2, b"received")?;
     let next = write_snapshot(&mut files, 3, b"next")?;
@@ -161,7 +165,8 @@ fn a_log_in_reused_files_is_recovered_after_each_batch() -> Result {
     let mut storage = FileStorage::open(&path, IDENTITY)?;
     storage.recover()?;
     // Open files keep the numbers of their inodes, so that a new file never has one of them.
-    let (mut names_by_inode, mut opened) = (BTreeMap::<u64, BTreeSet<_>>::new(), Vec::new());
+    let mut names_by_inode = BTreeMap::<u64, BTreeSet<_>>::new();
+    let mut opened = Vec::new();
     for index in 1..1_000 {
         // Some segments outgrow their zeros, and others are shorter than what was in their files before.
         let size = if index % 7 == 0 { 1_500_000 } else { 100 };
