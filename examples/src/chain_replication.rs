@@ -198,15 +198,16 @@ impl Node {
     }
 
     fn receive(&mut self, now: Instant, message: Message, effects: &mut Effects<Self>) {
-        let (own, applied) = (self.state.chain.epoch, self.service.applied());
+        let own_epoch = self.state.chain.epoch;
+        let applied = self.service.applied();
         match message {
             Message::Report { epoch, from, has_caught_up } => {
                 self.heard.insert(from, now);
-                let is_current = epoch == own || self.has_bug("old_report_counts");
+                let is_current = epoch == own_epoch || self.has_bug("old_report_counts");
                 self.on_report(from, has_caught_up && is_current, effects);
             }
             Message::Announce { chain, applied: start } => {
-                if own < chain.epoch {
+                if own_epoch < chain.epoch {
                     self.enter(chain, effects);
                 }
                 if self.state.chain.tail() == self.id && start < applied {
@@ -214,10 +215,10 @@ impl Node {
                     effects.send(MASTER, Message::Committed { start, entries });
                 }
             }
-            Message::Forward { epoch, start, entries } if epoch == own => {
+            Message::Forward { epoch, start, entries } if epoch == own_epoch => {
                 self.on_forward(start, entries, effects)
             }
-            Message::Acknowledge { epoch, length, commit } if epoch == own => {
+            Message::Acknowledge { epoch, length, commit } if epoch == own_epoch => {
                 if self.forwarded.replace(length.max(self.forwarded.unwrap_or(0))).is_none() {
                     self.forward(length, effects);
                 }
@@ -229,7 +230,7 @@ impl Node {
                 }
             }
             Message::CheckRead { from, number } => {
-                effects.send(from, Message::ReadChecked { epoch: own, number })
+                effects.send(from, Message::ReadChecked { epoch: own_epoch, number })
             }
             Message::ReadChecked { epoch, number } => {
                 if let Some(read) = self.reads.remove(&number) {
@@ -297,7 +298,8 @@ impl Node {
         } else {
             self.write(Write::Chain(chain), effects);
         }
-        (self.forwarded, self.has_caught_up) = (None, false);
+        self.forwarded = None;
+        self.has_caught_up = false;
         self.commit_if_tail(effects);
         self.acknowledge(effects);
     }
@@ -370,14 +372,16 @@ impl Node {
 
     fn acknowledge(&self, effects: &mut Effects<Self>) {
         if let Some(predecessor) = self.state.chain.predecessor(self.id) {
-            let (epoch, length, commit) =
-                (self.state.chain.epoch, self.state.log.len(), self.service.applied());
+            let epoch = self.state.chain.epoch;
+            let length = self.state.log.len();
+            let commit = self.service.applied();
             effects.send(predecessor, Message::Acknowledge { epoch, length, commit });
         }
     }
 
     fn report(&self, effects: &mut Effects<Self>) {
-        let (epoch, has_caught_up) = (self.state.chain.epoch, self.has_caught_up);
+        let epoch = self.state.chain.epoch;
+        let has_caught_up = self.has_caught_up;
         effects.send(MASTER, Message::Report { epoch, from: self.id, has_caught_up });
     }
 
@@ -471,7 +475,10 @@ impl Replica for Node {
                 state.chain = chain;
                 state.log.truncate(length);
             }
-            Write::BeginJoin(chain, length) => (state.chain, state.unfinished_join) = (chain, Some(length)),
+            Write::BeginJoin(chain, length) => {
+                state.chain = chain;
+                state.unfinished_join = Some(length);
+            }
             Write::Cut(length) => state.log.truncate(length),
             Write::EndJoin => state.unfinished_join = None,
             Write::Start => state.starts += 1,

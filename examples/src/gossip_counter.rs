@@ -83,7 +83,8 @@ impl Replica for Counter {
     }
 
     fn boot(boot: &Boot<'_>, now: Instant, counts: &Counts, _: &mut Effects<Self>) -> Self {
-        let (id, interval) = (boot.config.id, boot.config.election_timeout_min);
+        let id = boot.config.id;
+        let interval = boot.config.election_timeout_min;
         let peers = boot.founders.nodes().filter(|node| *node != id).collect();
         Self { id: id.get(), peers, counts: counts.clone(), waiting: Vec::new(), interval, deadline: now }
     }

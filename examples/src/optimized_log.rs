@@ -153,7 +153,9 @@ impl OptimizedLog {
         let resends_unsynced = self.has_bug("resends_unsynced_entries");
         let backup = self.backups.get_mut(&by).expect("only backups acknowledge");
         if backup.stored < length {
-            (backup.stored, backup.repeated_acknowledgements, backup.idle_heartbeats) = (length, 0, 0);
+            backup.stored = length;
+            backup.repeated_acknowledgements = 0;
+            backup.idle_heartbeats = 0;
             if 0 < backup.probes_left {
                 backup.probes_left -= 1;
                 if backup.probes_left == 0
@@ -228,7 +230,8 @@ impl Replica for OptimizedLog {
     }
 
     fn boot(boot: &Boot<'_>, now: Instant, disk: &Disk, effects: &mut Effects<Self>) -> Self {
-        let (id, mut log) = (boot.config.id, disk.log.clone());
+        let id = boot.config.id;
+        let mut log = disk.log.clone();
         if disk.has_empty_segment {
             if boot.has_bug("empty_segment_hides_entry") {
                 log.pop();

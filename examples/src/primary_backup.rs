@@ -58,7 +58,8 @@ impl Replica for PrimaryBackup {
     type DurableState = Vec<Entry>;
 
     fn boot(boot: &Boot<'_>, now: Instant, log: &Vec<Entry>, _: &mut Effects<Self>) -> Self {
-        let (id, heartbeat) = (boot.config.id, boot.config.heartbeat_interval);
+        let id = boot.config.id;
+        let heartbeat = boot.config.heartbeat_interval;
         let stored = boot.founders.nodes().filter(|node| *node != PRIMARY).map(|node| (node, 0)).collect();
         let deadline = if id == PRIMARY { now } else { Instant::NEVER };
         Self { id, log: log.clone(), service: Service::new(boot), stored, heartbeat, deadline }

@@ -79,7 +79,8 @@ impl Application for Queue {
                     return Answer::Empty;
                 };
                 self.last_id += 1;
-                (job.lease, job.leased_until) = (Some(self.last_id), self.now.saturating_add(LEASE_MILLIS));
+                job.lease = Some(self.last_id);
+                job.leased_until = self.now.saturating_add(LEASE_MILLIS);
                 Answer::Leased { lease: self.last_id, until: job.leased_until, text: job.text.clone() }
             }
             Command::Finish { lease } => match self.jobs.iter().position(|job| job.lease == Some(*lease)) {

@@ -206,9 +206,10 @@ impl Viewstamped {
         );
     }
 
-    /// Appends those of the entries from `start` on that the log lacks.
+    /// Appends the `entries` that the log lacks. The first of `entries` belongs at position `start`.
     fn extend(&mut self, start: usize, mut entries: Vec<Entry>, effects: &mut Effects<Self>) {
-        let (view, length) = (self.state.view, self.state.log.len());
+        let view = self.state.view;
+        let length = self.state.log.len();
         if length < start + entries.len() {
             self.write(
                 Write::Log { view, start: length, entries: entries.split_off(length - start) },
@@ -282,7 +283,8 @@ impl Viewstamped {
         if !is_same_view || self.transfer.start != start {
             self.transfer.entries.clear();
         }
-        (self.transfer.view, self.transfer.start) = (view, start);
+        self.transfer.view = view;
+        self.transfer.start = start;
         let offset = self.transfer.entries.len();
         effects.send(self.primary_of(view), Message::GetState { view, from: self.id, start, offset });
     }
@@ -295,7 +297,8 @@ impl Viewstamped {
             && let Some(rest) = log.get(start + offset..)
         {
             let part = Transfer { view, start, entries: rest.iter().take(PIECE).cloned().collect() };
-            let (is_last, commit) = (rest.len() <= PIECE, self.service.applied());
+            let is_last = rest.len() <= PIECE;
+            let commit = self.service.applied();
             effects.send(to, Message::NewState(Piece { part, offset, is_last, commit }));
         }
     }
@@ -337,9 +340,11 @@ impl Viewstamped {
     }
 
     fn receive(&mut self, now: Instant, message: Message, effects: &mut Effects<Self>) {
-        let (own, normal_view, length) = (self.state.view, self.state.normal_view, self.state.log.len());
+        let own_view = self.state.view;
+        let normal_view = self.state.normal_view;
+        let length = self.state.log.len();
         match message {
-            Message::Prepare { view, start, entries, commit } if own <= view => {
+            Message::Prepare { view, start, entries, commit } if own_view <= view => {
                 if normal_view < view {
                     // Only the committed entries are known to be in the log of that view. The others must stay until
                     // the state has arrived: one of them may be committed, and the next view change may need this copy.
@@ -356,11 +361,11 @@ impl Viewstamped {
                 self.deadline = now + self.timeout;
             }
             Message::PrepareOk { view, from, length }
-                if self.is_primary() && (view == own || self.has_bug("old_acknowledgement_counts")) =>
+                if self.is_primary() && (view == own_view || self.has_bug("old_acknowledgement_counts")) =>
             {
                 self.count_acknowledgement(from, length, effects);
             }
-            Message::StartViewChange { view, from } if own <= view => {
+            Message::StartViewChange { view, from } if own_view <= view => {
                 self.change_view(now, view, effects);
                 self.changing.insert(from);
                 let primary = self.primary_of(view);
@@ -368,7 +373,7 @@ impl Viewstamped {
                     effects.send(primary, Message::DoViewChange { view, from: self.id, offer: self.offer() });
                 }
             }
-            Message::DoViewChange { view, from, offer } if own <= view => {
+            Message::DoViewChange { view, from, offer } if own_view <= view => {
                 self.change_view(now, view, effects);
                 if !self.is_normal() {
                     self.offers.insert(from, offer);
@@ -376,7 +381,7 @@ impl Viewstamped {
                 }
             }
             Message::StartView { view, log, commit }
-                if own <= view && (normal_view < view || self.has_bug("view_started_again")) =>
+                if own_view <= view && (normal_view < view || self.has_bug("view_started_again")) =>
             {
                 self.enter_view(now, view, 0, log, effects);
                 self.acknowledge(commit, effects);
@@ -432,7 +437,8 @@ impl Replica for Viewstamped {
     }
 
     fn step(&mut self, now: Instant, input: InputOf<Self>, effects: &mut Effects<Self>) {
-        let (view, length) = (self.state.view, self.state.log.len());
+        let view = self.state.view;
+        let length = self.state.log.len();
         match input {
             Input::Request { token, request, .. } if self.is_primary() => {
                 self.extend(length, vec![(token, request)], effects);
@@ -463,7 +469,8 @@ impl Replica for Viewstamped {
         match write {
             Write::View(view) => state.view = view,
             Write::Log { view, start, entries } => {
-                (state.view, state.normal_view) = (view, view);
+                state.view = view;
+                state.normal_view = view;
                 state.log.truncate(start);
                 state.log.extend(entries);
             }

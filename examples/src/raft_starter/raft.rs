@@ -85,7 +85,10 @@ impl<C> Default for Durable<C> {
 impl<C> Durable<C> {
     pub fn apply(&mut self, record: Record<C>) {
         match record {
-            Record::Vote { term, vote } => (self.term, self.vote) = (term, vote),
+            Record::Vote { term, vote } => {
+                self.term = term;
+                self.vote = vote;
+            }
             Record::Entry { index, entry } => {
                 self.log.truncate(index - 1);
                 self.log.push(entry);
@@ -147,7 +150,8 @@ pub struct Raft<C> {
 
 impl<C: Clone> Raft<C> {
     pub fn new(config: Config, state: Durable<C>, now: Duration) -> Self {
-        let (role, outputs) = (Role::Follower, Vec::new());
+        let role = Role::Follower;
+        let outputs = Vec::new();
         let mut raft =
             Self { state, role, leader: None, commit: 0, deadline: now, outputs, pending_writes: 0, config };
         raft.restart_election_timer(now);
@@ -179,7 +183,8 @@ impl<C: Clone> Raft<C> {
                 self.restart_election_timer(now);
             }
             self.write(Record::Vote { term, vote: None });
-            (self.role, self.leader) = (Role::Follower, None);
+            self.role = Role::Follower;
+            self.leader = None;
         }
         // The reply to an old request tells its sender the current term.
         match body {
@@ -194,7 +199,8 @@ impl<C: Clone> Raft<C> {
             Body::Vote { granted: true } => self.on_vote(now, from),
             Body::Vote { granted: false } => {}
             Body::Append { previous, entries, commit } => {
-                (self.role, self.leader) = (Role::Follower, Some(from));
+                self.role = Role::Follower;
+                self.leader = Some(from);
                 self.restart_election_timer(now);
                 let reply = self.on_append(previous, entries, commit);
                 self.send(from, reply);
@@ -213,7 +219,8 @@ impl<C: Clone> Raft<C> {
         }
         self.restart_election_timer(now);
         self.write(Record::Vote { term: self.state.term + 1, vote: Some(self.config.id) });
-        (self.role, self.leader) = (Role::Candidate { votes: BTreeSet::from([self.config.id]) }, None);
+        self.role = Role::Candidate { votes: BTreeSet::from([self.config.id]) };
+        self.leader = None;
         for peer in self.config.peers.clone() {
             self.send(peer, Body::RequestVote { last: self.last() });
         }
@@ -238,7 +245,8 @@ impl<C: Clone> Raft<C> {
         }
         let next = self.state.log.len() + 1;
         let followers = self.config.peers.iter().map(|peer| (*peer, Progress { matched: 0, next })).collect();
-        (self.role, self.leader) = (Role::Leader { followers }, Some(self.config.id));
+        self.role = Role::Leader { followers };
+        self.leader = Some(self.config.id);
         self.deadline = now + self.config.heartbeat_interval;
         // Committing this entry also commits the entries from earlier terms (§5.4.2).
         self.append(None);
@@ -247,7 +255,8 @@ impl<C: Clone> Raft<C> {
     fn restart_election_timer(&mut self, now: Duration) {
         // A linear congruential generator. Its high bits are the most random.
         self.config.seed = self.config.seed.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
-        let (timeout, thousandths) = (&self.config.election_timeout, (self.config.seed >> 32) as u32 % 1_000);
+        let timeout = &self.config.election_timeout;
+        let thousandths = (self.config.seed >> 32) as u32 % 1_000;
         self.deadline = now + timeout.start + (timeout.end - timeout.start) * thousandths / 1_000;
     }
 

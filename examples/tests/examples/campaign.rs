@@ -46,11 +46,13 @@ impl<const SURVIVES_JUMPS: bool> Replica for Candidate<SURVIVES_JUMPS> {
             Input::Timeout => {
                 assert!(self.deadline <= now, "a timeout has come early");
                 let interval = if self.style == "ticks" { TICK } else { self.timeout };
-                (self.deadline, self.waited) = (now + interval, self.waited + interval);
+                self.deadline = now + interval;
+                self.waited += interval;
                 // A tick that sends something is no election yet.
                 effects.send(self.id, ());
                 if self.timeout <= self.waited {
-                    (self.term.0, self.waited) = (self.term.0 + 1, Duration::ZERO);
+                    self.term.0 += 1;
+                    self.waited = Duration::ZERO;
                 }
             }
             _ => {}

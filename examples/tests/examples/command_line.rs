@@ -119,7 +119,8 @@ fn a_program_lists_the_properties_of_its_own_system() {
 
 #[test]
 fn viewstamped_replication_passes_and_its_mistakes_in_view_changes_are_found() {
-    let (folder, program) = (tempfile::tempdir().unwrap(), env!("CARGO_BIN_EXE_viewstamped"));
+    let folder = tempfile::tempdir().unwrap();
+    let program = env!("CARGO_BIN_EXE_viewstamped");
     run(&folder, program, "sweep --seeds 2 --swarm-seeds 40", 0);
     let mistakes = "truncates_before_state_transfer longest_log_wins view_change_not_durable";
     let report = run(&folder, program, &format!("bugs {mistakes} --searches 1"), 0);
@@ -137,7 +138,8 @@ fn chain_replication_passes_a_sweep() {
 
 #[test]
 fn each_guarantee_of_the_gossiped_set_finds_its_bug_and_nothing_without_it() {
-    let (folder, program) = (tempfile::tempdir().unwrap(), env!("CARGO_BIN_EXE_gossip_set"));
+    let folder = tempfile::tempdir().unwrap();
+    let program = env!("CARGO_BIN_EXE_gossip_set");
     fs::copy("scenarios/gossip_set/storage-crashes.json", folder.path().join("a.json")).unwrap();
     run(&folder, program, "run a.json", 0);
     run(&folder, program, "sweep --seeds 1 --swarm-seeds 10", 0);
@@ -195,7 +197,8 @@ fn each_mistake_of_a_protocol_has_a_scenario_that_fails_only_with_it() {
 
 #[test]
 fn answers_and_applied_entries_suffice_to_find_the_bugs_of_a_raft() {
-    let (folder, program) = (tempfile::tempdir().unwrap(), env!("CARGO_BIN_EXE_opaque_raft"));
+    let folder = tempfile::tempdir().unwrap();
+    let program = env!("CARGO_BIN_EXE_opaque_raft");
     let search = format!("bugs {} --searches 1 --seeds 100", SOON_FOUND_IN_RAFT.join(" "));
     assert!(run(&folder, program, &search, 0).contains("3 of 3 bugs found"));
     run(&folder, program, "sweep --seeds 0..0 --swarm-seeds 10", 0);

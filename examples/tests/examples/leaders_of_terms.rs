@@ -61,7 +61,8 @@ fn run<const IS_DECLARED: bool>(
     let (scenario, _) = simulator.system().parse("a.json", &text.to_string()).unwrap();
     let report = simulator.run(&scenario, 0);
     let mut result = json!(report.reached);
-    (result["violation"], result["fingerprint"]) = (json!(report.violation), json!(report.fingerprint));
+    result["violation"] = json!(report.violation);
+    result["fingerprint"] = json!(report.fingerprint);
     result
 }
 

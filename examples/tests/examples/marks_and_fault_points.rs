@@ -45,16 +45,21 @@ fn a_test_fails_if_a_demanded_mark_is_not_reached() {
 
 #[test]
 fn only_the_fault_point_exposes_the_bug() {
-    let (simulator, mut found, mut off) = (simulator(), 0, 0);
+    let simulator = simulator();
+    let mut violations = 0;
+    let mut runs_without_points = 0;
     for (mut scenario, seed) in runs_with_bug(&simulator) {
         let report = simulator.run(&scenario, seed);
         assert_eq!(simulator.run(&scenario, seed), report);
-        found += u32::from(report.verdict == Verdict::Violation);
-        off += u32::from(scenario.fault_points.is_empty());
+        violations += u32::from(report.verdict == Verdict::Violation);
+        runs_without_points += u32::from(scenario.fault_points.is_empty());
         scenario.fault_points.clear();
         assert_eq!(simulator.run(&scenario, seed).verdict, Verdict::Ok, "seed {seed}");
     }
-    assert!(0 < found && (10..30).contains(&off), "found in {found} runs, off in {off}");
+    assert!(
+        0 < violations && (10..30).contains(&runs_without_points),
+        "found in {violations} runs, off in {runs_without_points}"
+    );
 }
 
 #[test]
@@ -101,7 +106,8 @@ fn a_written_scenario_decides_when_a_point_fires() {
         "rules": { "to": 3, "verdict": "drop" }"#,
     );
     assert_eq!(on.verdict, Verdict::Ok);
-    let (asked, fired) = (&on.reached.fault_points_asked, &on.reached.fault_points_fired);
+    let asked = &on.reached.fault_points_asked;
+    let fired = &on.reached.fault_points_fired;
     assert!(fired["short_batch"] < asked["short_batch"], "it stops when all faults have ended");
     let never = two_writes(r#""fault_points": { "name": "short_batch", "node": 2, "probability": 0.5 }"#);
     assert_eq!(never.fingerprint, off.fingerprint, "a rule that never fires changes nothing");

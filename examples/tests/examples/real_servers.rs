@@ -19,13 +19,15 @@ async fn across_a_failover<A: Application>(
 
 #[tokio::test]
 async fn a_deposit_survives_its_leader() {
-    let (deposit, balance) = (bank::Order::Deposit { to: 1, amount: 50 }, bank::Order::Balance { of: 1 });
+    let deposit = bank::Order::Deposit { to: 1, amount: 50 };
+    let balance = bank::Order::Balance { of: 1 };
     assert_eq!(across_a_failover::<bank::Bank>("bank", deposit, balance).await, Ok(50));
 }
 
 #[tokio::test]
 async fn a_job_survives_its_leader() {
-    let (push, lease) = (queue::Command::Push("mail".into()), queue::Command::Lease { now: 5 });
+    let push = queue::Command::Push("mail".into());
+    let lease = queue::Command::Lease { now: 5 };
     let answer = across_a_failover::<queue::Queue>("queue", push, lease).await;
     assert_eq!(answer, queue::Answer::Leased { lease: 2, until: 1_005, text: "mail".into() });
 }

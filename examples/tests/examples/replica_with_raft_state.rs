@@ -25,7 +25,8 @@ impl Replica for ShortLeadership {
     type DurableState = Membership;
 
     fn boot(boot: &Boot<'_>, _: Instant, members: &Membership, effects: &mut Effects<Self>) -> Self {
-        let (term, vote) = (Term(1), Some(boot.config.id));
+        let term = Term(1);
+        let vote = Some(boot.config.id);
         effects.write(WriteFacts::HardState(HardStateFact { term, vote }));
         let blank = View::new(boot.config.id, members.clone().into());
         let view = View { role: Role::Candidate, term, vote, snapshot: Some(EntryId::ZERO), ..blank };
@@ -47,7 +48,8 @@ impl Replica for ShortLeadership {
             effects.show(self.view.clone());
         }
         if self.bug != "truncates_as_leader" {
-            (self.view.role, self.view.leader) = (Role::Follower, None);
+            self.view.role = Role::Follower;
+            self.view.leader = None;
         }
         if self.bug != "hides_truncation" {
             effects.write(WriteFacts::Truncate { after: LogIndex(1) });

@@ -153,7 +153,8 @@ fn each_bug_is_found_by_its_property() {
 
 #[test]
 fn without_any_code_a_report_shows_where_a_node_wrote_and_says_how_to_see_more() {
-    let (simulator, scenario) = (System::<Server<true>>::new().simulator(), crashes(Some("answers_early")));
+    let simulator = System::<Server<true>>::new().simulator();
+    let scenario = crashes(Some("answers_early"));
     let seed = (0..100).find(|seed| simulator.run(&scenario, *seed).violation.is_some()).unwrap();
     let (report, recording) = simulator.run_recorded(&scenario, seed);
     let text = seaworthy_sim::internal::output::explain(&report, &recording).join("\n");
@@ -172,7 +173,8 @@ fn the_argument_of_a_write_can_read_the_effects() {
 
 #[test]
 fn descriptions_stay_text_and_do_not_change_a_run() {
-    let (simulator, scenario) = (System::<Server<true>>::new().simulator(), crashes(Some("describes_badly")));
+    let simulator = System::<Server<true>>::new().simulator();
+    let scenario = crashes(Some("describes_badly"));
     let (report, recording) = simulator.run_recorded(&scenario, 0);
     assert_eq!(report, simulator.run(&crashes(None), 0));
     for part in ["n1 logs: </script>", "n1 state: </script>", "its description panics: no words"] {
@@ -240,8 +242,8 @@ impl<const OVER_TCP: bool> Replica for Clock<OVER_TCP> {
     type DurableState = ();
 
     fn boot(boot: &Boot<'_>, now: Instant, _: &(), _: &mut Effects<Self>) -> Self {
-        let (heard, interval) =
-            (boot.founders.nodes().map(|node| (node, None)).collect(), boot.config.heartbeat_interval);
+        let heard = boot.founders.nodes().map(|node| (node, None)).collect();
+        let interval = boot.config.heartbeat_interval;
         Self { id: boot.config.id, heard, interval, deadline: now + interval }
     }
 

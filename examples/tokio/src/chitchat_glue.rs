@@ -78,7 +78,9 @@ impl Server for Glue {
 }
 
 async fn serve(mut stream: TcpStream, state: Arc<Mutex<Chitchat>>) -> std::io::Result<()> {
-    let (key, sets, value) = (stream.read_u8().await?, stream.read_u8().await?, stream.read_u8().await?);
+    let key = stream.read_u8().await?;
+    let sets = stream.read_u8().await?;
+    let value = stream.read_u8().await?;
     let mut state = state.lock().await;
     let own = state.self_node_state();
     if sets == 1 {

@@ -34,7 +34,8 @@ pub fn run(think_time: Duration, seed: u64) -> u64 {
         .simulation_duration(2 * DURATION)
         .min_message_latency(LATENCY)
         .max_message_latency(LATENCY);
-    let (mut simulation, answers) = (builder.build(), Rc::new(Cell::new(0)));
+    let mut simulation = builder.build();
+    let answers = Rc::new(Cell::new(0));
     let names = Vec::from_iter((1..=NODES).map(|node| format!("n{node}")));
     for name in names.clone() {
         let names = names.clone();

@@ -247,7 +247,8 @@ impl Raft {
     fn restart_election_timer(&mut self) {
         // A linear congruential generator, whose high bits are the most random.
         self.config.seed = self.config.seed.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
-        let (timeout, thousandths) = (&self.config.election_timeout, (self.config.seed >> 32) as u32 % 1_000);
+        let timeout = &self.config.election_timeout;
+        let thousandths = (self.config.seed >> 32) as u32 % 1_000;
         self.deadline = self.now + timeout.start + (timeout.end - timeout.start) * thousandths / 1_000;
     }
 

@@ -42,7 +42,8 @@ impl Raft {
 
     /// If the message is lost, the follower rejects the next one.
     fn replicate(&mut self, follower: NodeId) {
-        let (next, base) = (self.followers[&follower].next, self.disk.base().index);
+        let next = self.followers[&follower].next;
+        let base = self.disk.base().index;
         let (body, end) = match self.disk.snapshot() {
             Some(snapshot) if next <= base => (Body::Snapshot(snapshot.clone()), base.next()),
             _ => {

@@ -91,8 +91,10 @@ impl Raft {
 
     /// Sends as many entries as the follower's flow allows.
     fn replicate(&mut self, to: NodeId) {
-        let (base, last) = (self.log.base().index, self.log.last().index);
-        let (batch, window) = (self.settings.max_batch_entries, self.settings.max_inflight_messages);
+        let base = self.log.base().index;
+        let last = self.log.last().index;
+        let batch = self.settings.max_batch_entries;
+        let window = self.settings.max_inflight_messages;
         while let Some(progress) = self.progress(to) {
             let first = progress.next;
             let end = last.min(LogIndex(first.previous().0.saturating_add(batch)));
@@ -112,7 +114,8 @@ impl Raft {
 
     /// Recovers from lost messages. An empty append makes a follower reveal a gap, or repeat its acknowledgement.
     fn resend(&mut self, to: NodeId) {
-        let (base, last) = (self.log.base().index, self.log.last().index);
+        let base = self.log.base().index;
+        let last = self.log.last().index;
         let Some(progress) = self.progress(to) else { return };
         let next = progress.next;
         match &mut progress.flow {
