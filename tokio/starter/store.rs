@@ -59,8 +59,10 @@ async fn serve_client(
 async fn offer_to_majority(store: &Store, key: &str, offered: &Version) -> Option<Version> {
     let (sender, mut answers) = mpsc::unbounded_channel();
     for node in &store.nodes {
-        let (client, sender) = (store.client.clone(), sender.clone());
-        let (url, body) = (format!("http://{node}/versions/{key}"), offered.text());
+        let client = store.client.clone();
+        let sender = sender.clone();
+        let url = format!("http://{node}/versions/{key}");
+        let body = offered.text();
         tokio::spawn(async move {
             if let Ok((StatusCode::OK, text)) = client.send(Method::POST, url, body, 500).await {
                 _ = sender.send(Version::parse(&text));

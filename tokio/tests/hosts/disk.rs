@@ -29,7 +29,8 @@ fn a_new_process_finds_what_was_synced() {
 }
 
 pub(crate) async fn small_disk(_: &Host) -> Result<Transcript, Error> {
-    let (data, mut results) = (vec![1; 9 << 20], Vec::new());
+    let data = vec![1; 9 << 20];
+    let mut results = Vec::new();
     fs::write("/data/first", &data).await?;
     let open = File::open("/data/first").await?;
     fs::remove_file("/data/first").await?;

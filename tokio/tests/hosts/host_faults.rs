@@ -22,7 +22,8 @@ const RESTART: &str = r#"{"restart": [1]}"#;
 fn sweep(program: &str, fault: &str, actions: &[&str], seeds: u64) -> Result<(), String> {
     let events =
         actions.iter().zip(1..).map(|(action, at)| format!(r#"{{"at": "{at}00ms", "do": {action}}}"#));
-    let (timeline, faults) = (Vec::from_iter(events).join(", "), Vec::from_iter(fault.split_whitespace()));
+    let timeline = Vec::from_iter(events).join(", ");
+    let faults = Vec::from_iter(fault.split_whitespace());
     let scenario = format!(
         r#"{{"name": "test", "claim": "A test.", "duration": "70s", "cluster": {{"nodes": 2}}, "injected": ["{program}"],
             "liveness": {{"check": false}}, "host_faults": {faults:?}, "timeline": [{timeline}]}}"#
@@ -49,7 +50,8 @@ async fn connection(host: &Host) -> Result<TcpStream, Error> {
 }
 
 pub(crate) async fn large_message(host: &Host) -> Result<Transcript, Error> {
-    let (mut stream, message) = (connection(host).await?, vec![0; 100_000]);
+    let mut stream = connection(host).await?;
+    let message = vec![0; 100_000];
     if host.node().id() == 1 {
         return Ok(vec![stream.read_to_end(&mut Vec::new()).await?.to_string()]);
     }
@@ -65,7 +67,9 @@ fn with_short_write_only_write_all_sends_all() {
 
 /// Whether port 80 can be bound without and with `SO_REUSEADDR`.
 fn bind_twice() -> Result<String, Error> {
-    let (socket, reusing, address) = (TcpSocket::new_v4()?, TcpSocket::new_v4()?, "0.0.0.0:80".parse()?);
+    let socket = TcpSocket::new_v4()?;
+    let reusing = TcpSocket::new_v4()?;
+    let address = "0.0.0.0:80".parse()?;
     reusing.set_reuseaddr(true)?;
     Ok(format!("{} {}", socket.bind(address).is_ok(), reusing.bind(address).is_ok()))
 }
@@ -97,7 +101,8 @@ fn with_time_wait_a_used_port_needs_reuseaddr() {
 /// A connected socket and another one send to a port without a socket.
 pub(crate) async fn unheard_datagrams(host: &Host) -> Result<Transcript, Error> {
     let to = host.peers().next().unwrap().address(80);
-    let (connected, other) = (UdpSocket::bind("0.0.0.0:0").await?, UdpSocket::bind("0.0.0.0:0").await?);
+    let connected = UdpSocket::bind("0.0.0.0:0").await?;
+    let other = UdpSocket::bind("0.0.0.0:0").await?;
     connected.connect(to).await?;
     let mut transcript = Vec::new();
     for socket in [connected, other] {
@@ -158,7 +163,8 @@ fn with_late_timers_a_lease_must_read_the_clock() {
 }
 
 pub(crate) async fn two_clocks(_: &Host) -> Result<Transcript, Error> {
-    let (start, wall_start) = (Instant::now(), UNIX_EPOCH.elapsed()?.as_millis());
+    let start = Instant::now();
+    let wall_start = UNIX_EPOCH.elapsed()?.as_millis();
     sleep(Duration::from_millis(500)).await;
     let since_2026 = |millis| millis as i64 - 1_767_225_600_000;
     let wall = [wall_start, UNIX_EPOCH.elapsed()?.as_millis()].map(since_2026);

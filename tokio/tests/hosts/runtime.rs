@@ -153,7 +153,9 @@ fn the_first_panic_or_the_error_of_a_start_is_reported() {
 }
 
 pub(crate) async fn graceful_stop(host: &Host) -> Result<Transcript, Error> {
-    let (socket, terminated, mut command) = (UdpSocket::bind("0.0.0.0:7").await?, host.terminated(), [0; 5]);
+    let socket = UdpSocket::bind("0.0.0.0:7").await?;
+    let terminated = host.terminated();
+    let mut command = [0; 5];
     let (_, from) = socket.recv_from(&mut command).await?;
     terminated.await;
     Ok(vec![format!(

@@ -114,7 +114,8 @@ impl Server for Glue {
         if host.joins() && host.has_bug("records_changes") {
             CHANGES.lock().unwrap().push(format!("{} joins {}", host.node(), names(host.members())));
         }
-        let (listener, mut memory) = (TcpListener::bind("0.0.0.0:80").await?, Memory::default());
+        let listener = TcpListener::bind("0.0.0.0:80").await?;
+        let mut memory = Memory::default();
         loop {
             let (mut stream, _) = listener.accept().await?;
             let first = memory.log.len().saturating_sub(LOG_LENGTH);

@@ -46,7 +46,8 @@ pub(super) async fn without_object(name: &str, arguments: &[Value]) -> Outcome {
             fs::metadata(path.text()).await.map(|found| field(name, found.is_dir(), found.len()))?
         }
         ("list", [path]) => {
-            let (mut entries, mut names) = (fs::read_dir(path.text()).await?, Vec::new());
+            let mut entries = fs::read_dir(path.text()).await?;
+            let mut names = Vec::new();
             while let Some(entry) = entries.next_entry().await? {
                 names.push(entry.file_name().into_string().unwrap());
             }

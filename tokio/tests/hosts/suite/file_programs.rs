@@ -22,7 +22,9 @@ fn summary(data: &[u8]) -> (usize, u64) {
 
 pub(super) async fn random_operations(root: &Path, seed: u64) -> io::Result<Transcript> {
     fs::create_dir(root).await?;
-    let (mut random, mut transcript, mut open) = (StdRng::seed_from_u64(seed), Vec::new(), None);
+    let mut random = StdRng::seed_from_u64(seed);
+    let mut transcript = Vec::new();
+    let mut open = None;
     for _ in 0..4_000 {
         let names = [(); 2].map(|()| PATHS[random.random_range(0..PATHS.len())]);
         let operation = random.random_range(0..26);
@@ -74,7 +76,8 @@ async fn on_paths(operation: u8, [path, other]: [PathBuf; 2]) -> String {
 }
 
 async fn list(path: &Path) -> io::Result<Vec<(std::ffi::OsString, bool)>> {
-    let (mut entries, mut found) = (fs::read_dir(path).await?, Vec::new());
+    let mut entries = fs::read_dir(path).await?;
+    let mut found = Vec::new();
     while let Some(entry) = entries.next_entry().await? {
         found.push((entry.file_name(), entry.file_type().await?.is_dir()));
     }
@@ -83,7 +86,8 @@ async fn list(path: &Path) -> io::Result<Vec<(std::ffi::OsString, bool)>> {
 }
 
 async fn on_file(file: &mut File, random: &mut StdRng) -> String {
-    let (operation, length) = (random.random_range(0..12), random.random_range(0..10_000));
+    let operation = random.random_range(0..12);
+    let length = random.random_range(0..10_000);
     let mut data = Vec::from_iter((0..length).map(|position| (position + length) as u8));
     let change = length as i64 - 5_000;
     let result = match operation {

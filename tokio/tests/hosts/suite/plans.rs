@@ -56,7 +56,8 @@ pub(crate) async fn follow(plan: &str, report: fn(u64, String)) {
 /// Takes the name of a call and its arguments.
 fn perform(words: Vec<Value>) -> Pin<Box<dyn Future<Output = Outcome> + Send>> {
     Box::pin(async move {
-        let (name, arguments) = (words[0].text(), &words[1..]);
+        let name = words[0].text();
+        let arguments = &words[1..];
         match (name, arguments) {
             ("start", _) => Ok(Object::Task(tokio::spawn(perform(arguments.to_vec()))).into()),
             ("until_error", _) => loop {

@@ -14,7 +14,8 @@ macro_rules! note {
 }
 
 pub(super) async fn listeners_and_halves() -> io::Result<Transcript> {
-    let (mut seen, listener) = (Vec::new(), TcpListener::bind("127.0.0.1:0").await?);
+    let mut seen = Vec::new();
+    let listener = TcpListener::bind("127.0.0.1:0").await?;
     let address = listener.local_addr()?;
     note!(seen, TcpListener::bind(address).await.map(drop));
     note!(seen, TcpListener::bind("no port").await.map(drop));
@@ -22,7 +23,8 @@ pub(super) async fn listeners_and_halves() -> io::Result<Transcript> {
     let (mut reader, mut writer) = TcpStream::connect(address).await?.into_split();
     let (mut echo, peer) = listener.accept().await?;
     note!(seen, echo.peer_addr().map(|address| address == peer));
-    let (data, mut echoed) = (Vec::from_iter((0..1_000_000).map(|number| (number % 251) as u8)), Vec::new());
+    let data = Vec::from_iter((0..1_000_000).map(|number| (number % 251) as u8));
+    let mut echoed = Vec::new();
     let sent = &data;
     let (copied, ..) = tokio::try_join!(
         async move {
