@@ -183,7 +183,8 @@ fn a_waiting_sender_fails_when_the_receiver_is_dropped() {
 
 #[test]
 fn a_watch_wakes_its_receivers_in_order_and_shows_its_last_value_before_it_closes() {
-    let (mut executor, (sender, receiver)) = (executor(), watch::channel(0));
+    let mut executor = executor();
+    let (sender, receiver) = watch::channel(0);
     let watchers = vec![receiver; 20].into_iter().map(|mut receiver| async move {
         assert_eq!((receiver.changed().await, *receiver.borrow()), (Ok(()), 2));
         assert_eq!(receiver.changed().await, Err(Closed));
