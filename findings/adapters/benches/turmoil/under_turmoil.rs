@@ -49,7 +49,9 @@ async fn client(
     writes: Rc<Cell<u64>>,
 ) -> turmoil::Result {
     let socket = UdpSocket::bind((Ipv4Addr::UNSPECIFIED, PORT)).await?;
-    let (end, mut node, mut reply) = (Instant::now() + duration, 0, [0]);
+    let end = Instant::now() + duration;
+    let mut node = 0;
+    let mut reply = [0];
     while Instant::now() < end {
         let request = [&[WRITE], format!("k{id} {}", writes.get()).as_bytes()].concat();
         socket.send_to(&request, nodes[node]).await?;
@@ -91,7 +93,8 @@ async fn serve(id: u64, nodes: Vec<SocketAddr>) -> turmoil::Result {
         store: BTreeMap::new(),
         waiting: BTreeMap::new(),
     };
-    let (mut ticks, mut buffer) = (interval(tick), vec![0; 64 << 10]);
+    let mut ticks = interval(tick);
+    let mut buffer = vec![0; 64 << 10];
     loop {
         tokio::select! {
             received = node.socket.recv_from(&mut buffer) => {

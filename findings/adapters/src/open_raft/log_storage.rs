@@ -39,8 +39,9 @@ impl RaftLogStorage<Types> for Node {
     async fn save_vote(&mut self, vote: &Vote) -> io::Result<()> {
         let before = self.state().disk.hard_state;
         let term = Term(vote.leader_id.term);
-        // A committed vote names an elected leader, for which this node need not have voted. So keep the vote that it
-        // has really cast in this term, if any.
+        // openraft saves a `Vote` both when this node votes and when it learns who won the election. In the second case
+        // the `Vote` is `committed` and names the winner, although this node may have voted for another candidate, or not
+        // at all. The checkers need the vote that it really cast, so a committed `Vote` keeps the one from earlier in the term.
         let earlier_vote_in_term = if before.term == term { before.vote } else { None };
         let candidate =
             if vote.committed { earlier_vote_in_term } else { NodeId::try_new(vote.leader_id.voted_for) };

@@ -51,7 +51,8 @@ impl Cluster {
     }
 
     pub(crate) async fn start(&self, id: u64, disk: Disk) -> Raft {
-        let (config, store) = (self.0.borrow().config.clone(), Store::new(disk));
+        let config = self.0.borrow().config.clone();
+        let store = Store::new(disk);
         let network = Client { cluster: self.clone(), from: id, to: id };
         let raft = Raft::new(id, config.into(), network, store.clone(), store.clone()).await.unwrap();
         self.0.borrow_mut().nodes.insert(id, (raft.clone(), store));

@@ -9,7 +9,8 @@ use openraft::{LogId, Vote};
 #[test]
 fn a_snapshot_is_acknowledged_while_neither_it_nor_its_entries_are_durable() {
     run(async {
-        let (cluster, vote) = (Cluster::default(), Vote::new_committed(1, 1));
+        let cluster = Cluster::default();
+        let vote = Vote::new_committed(1, 1);
         let follower = cluster.start(3, Disk::founder()).await;
         cluster.store(3).state().flush_hangs = true;
         let request = AppendEntriesRequest {

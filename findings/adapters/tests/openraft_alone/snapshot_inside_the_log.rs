@@ -12,7 +12,8 @@ fn the_follower_fails_a_debug_assertion() {
     run(async {
         for (snapshot_end, error) in [(2, None), (1, Some(Fatal::Panicked))] {
             let follower = Cluster::default().start(3, Disk::founder()).await;
-            let (vote, prev_log_id) = (Vote::new_committed(1, 1), Some(LogId::new_term_index(0, 0)));
+            let vote = Vote::new_committed(1, 1);
+            let prev_log_id = Some(LogId::new_term_index(0, 0));
             let entries = vec![blank_entry(1, 1), blank_entry(1, 2)];
             let request = AppendEntriesRequest { vote, prev_log_id, entries, leader_commit: None };
             assert!(follower.append_entries(request).await.unwrap().is_success());

@@ -10,7 +10,9 @@ use openraft::{LogId, Vote};
 #[test]
 fn the_follower_panics_or_keeps_a_conflicting_entry_and_a_hole_after_a_crash() {
     run(async {
-        let (cluster, mut disk, vote) = (Cluster::default(), Disk::founder(), Vote::new_committed(5, 2));
+        let cluster = Cluster::default();
+        let mut disk = Disk::founder();
+        let vote = Vote::new_committed(5, 2);
         disk.vote = Some(Vote::new(3, 3));
         disk.log.extend([blank_entry(1, 1), blank_entry(3, 2)]);
         let follower = cluster.start(3, disk).await;
@@ -31,7 +33,8 @@ fn the_follower_panics_or_keeps_a_conflicting_entry_and_a_hole_after_a_crash() {
         // The node crashes after the snapshot is durable, and before the purge.
         let disk = cluster.store(3).state().disk.clone();
         let restarted = cluster.start(3, disk).await;
-        let (prev_log_id, entries) = (Some(LogId::new_term_index(2, 4)), vec![blank_entry(4, 5)]);
+        let prev_log_id = Some(LogId::new_term_index(2, 4));
+        let entries = vec![blank_entry(4, 5)];
         let request = AppendEntriesRequest { vote, prev_log_id, entries, leader_commit: None };
         assert!(restarted.append_entries(request).await.unwrap().is_success());
         let log = [(0, 0), (1, 1), (3, 2), (4, 5)].map(|(term, index)| LogId::new_term_index(term, index));

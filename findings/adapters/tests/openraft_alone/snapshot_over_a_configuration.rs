@@ -10,7 +10,9 @@ use openraft::errors::Fatal;
 fn the_follower_panics() {
     run(async {
         for is_configuration in [false, true] {
-            let (cluster, mut disk, mut last) = (Cluster::default(), Disk::founder(), blank_entry(1, 2));
+            let cluster = Cluster::default();
+            let mut disk = Disk::founder();
+            let mut last = blank_entry(1, 2);
             if is_configuration {
                 last.payload = disk.log[0].payload.clone();
             }

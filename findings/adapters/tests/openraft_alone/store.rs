@@ -154,7 +154,8 @@ impl RaftStateMachine<Types> for Store {
         mut entries: S,
     ) -> Result<()> {
         while let Some((entry, responder)) = entries.try_next().await? {
-            let (mut state, id) = (self.state(), Some(entry.log_id));
+            let mut state = self.state();
+            let id = Some(entry.log_id);
             state.applied.last_log_id = id;
             match entry.payload {
                 EntryPayload::Blank => {}

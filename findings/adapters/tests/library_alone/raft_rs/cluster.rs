@@ -53,7 +53,8 @@ impl Node {
                 self.raw.store().wl().set_hardstate(state.clone());
             }
             self.waiting_for_disk.extend(ready.take_persisted_messages());
-            let (number, committed) = (ready.number(), ready.take_committed_entries());
+            let number = ready.number();
+            let committed = ready.take_committed_entries();
             let reads = ready.take_read_states();
             self.raw.advance_append_async(ready);
             if !self.disk_hangs {

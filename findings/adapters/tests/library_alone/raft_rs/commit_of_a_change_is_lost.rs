@@ -30,7 +30,8 @@ fn leads_without_a_committed_entry(stores_commit: bool) -> bool {
 
     // Node 2 stores the entries first, as the documentation says, and crashes before or after the commit index.
     delayed.into_iter().for_each(|message| n2.raw.step(message).unwrap());
-    let (ready, storage) = (n2.raw.ready(), n2.raw.store().clone());
+    let ready = n2.raw.ready();
+    let storage = n2.raw.store().clone();
     storage.wl().append(ready.entries()).unwrap();
     if stores_commit {
         storage.wl().set_hardstate(ready.hs().unwrap().clone());
