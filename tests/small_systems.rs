@@ -135,7 +135,8 @@ impl Replica for Counter {
     }
 
     fn boot(boot: &Boot<'_>, now: Instant, counts: &Counts, effects: &mut Effects<Self>) -> Self {
-        let (id, bug) = (boot.config.id, Self::BUGS.iter().copied().find(|bug| boot.has_bug(bug)));
+        let id = boot.config.id;
+        let bug = Self::BUGS.iter().copied().find(|bug| boot.has_bug(bug));
         assert!(bug != Some("panics"), "as it was told");
         effects.fact("the first node", if bug == Some("states_own_id") { id.get() } else { 1 });
         let peers =

@@ -29,7 +29,8 @@ const TOPICS: [&str; 15] = [
 
 /// Runs all scenarios of a topic with the seeds `0..seeds` or an eighth of them, and panics with all failures together.
 fn assert_holds(name: &str, seeds: u64) {
-    let (scenarios, seeds) = (topic(name), short_or_full(seeds.div_ceil(8), seeds));
+    let scenarios = topic(name);
+    let seeds = short_or_full(seeds.div_ceil(8), seeds);
     assert!(!scenarios.is_empty() || name == "regressions", "scenarios/{name} is empty");
     let failures: Vec<String> =
         scenarios.into_iter().filter_map(|(path, scenario)| failure(path, scenario, seeds)).collect();

@@ -134,7 +134,8 @@ fn the_code_that_injects_bugs_changes_nothing_while_they_are_off() {
         let mut random = Randomness::seeded(seed);
         let world =
             ReplicaWorld::<RaftReplica<Store, InjectedBugs>>::new(&scenario, &mut random, Options::default());
-        let (with_dispatcher, without) = (world.run().0, run(&scenario, seed));
+        let with_dispatcher = world.run().0;
+        let without = run(&scenario, seed);
         assert_eq!(with_dispatcher.fingerprint, without.fingerprint, "{}", scenario.name);
     }
 }
@@ -207,7 +208,8 @@ fn a_fault_that_touches_nothing_excuses_no_lack_of_progress() {
             );
         }
         let mut unlikely = scenario.clone();
-        (unlikely.network.loss, unlikely.network.capacity) = (Ppm::new(1), Some(100_000));
+        unlikely.network.loss = Ppm::new(1);
+        unlikely.network.capacity = Some(100_000);
         assert_eq!(
             run_within_limit(&Simulator::default(), &unlikely, 0).violated(),
             property,

@@ -50,7 +50,8 @@ impl Replica for Node {
     }
 
     fn boot(boot: &Boot<'_>, now: Instant, disk: &Vec<String>, _: &mut Effects<Self>) -> Self {
-        let (id, is_new) = (boot.config.id, !boot.is_old_version());
+        let id = boot.config.id;
+        let is_new = !boot.is_old_version();
         let bug = Self::BUGS
             .iter()
             .copied()
@@ -87,7 +88,9 @@ impl Replica for Node {
                 for record in records.iter().skip(self.log.len().checked_sub(first).unwrap_or(usize::MAX)) {
                     self.append(self.decode(record), effects);
                 }
-                let (from, length, knows_header) = (self.id, self.log.len(), self.is_new);
+                let from = self.id;
+                let length = self.log.len();
+                let knows_header = self.is_new;
                 effects.send(PRIMARY, Message::Stored { from, length, knows_header });
             }
             Input::Message(Message::Stored { from, length, knows_header }) => {

@@ -4,12 +4,13 @@ use super::imports::{Imports, Modules};
 use std::collections::{BTreeSet, VecDeque};
 use std::path::Path;
 
-/// The shortest circle: one line of source per import in it.
+/// Finds the shortest circle of imports, and returns the source line of each import in it.
 pub(crate) fn shortest_circle(imports: &Imports) -> Option<Vec<&str>> {
     let mut paths: VecDeque<Vec<&str>> = imports.keys().map(|module| vec![module.as_str()]).collect();
     let mut seen = BTreeSet::new();
     while let Some(path) = paths.pop_front() {
-        let (first, last) = (path[0], path[path.len() - 1]);
+        let first = path[0];
+        let last = path[path.len() - 1];
         for name in imports[last].keys() {
             let path = [path.as_slice(), &[name.as_str()]].concat();
             if name == first {
