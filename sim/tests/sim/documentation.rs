@@ -118,16 +118,18 @@ fn the_readme_and_the_measurements_sum_up_the_searches_for_unseen_bugs() {
 
 #[test]
 fn the_readme_has_the_measured_build_time_and_the_numbers_of_the_crash_test() {
-    let (readme, measurements, crash_test) =
-        (read("README.md"), read("docs/measurements.md"), read("findings/crash-test.md"));
+    let readme = read("README.md");
+    let measurements = read("docs/measurements.md");
+    let crash_test = read("findings/crash-test.md");
     let builds = table_after(&measurements, "## Build times");
     let command = builds[0][0].trim_matches('`');
     let minutes = (builds[0][1].parse::<u32>().expect("CPU-seconds") + 30) / 60;
     let line = format!("$ {command}   # {minutes} CPU-minutes");
     assert!(readme.contains(&line), "the README lacks {line:?}");
     let findings = table_after(&crash_test, "# The crash test").concat().concat();
-    let (all, new) = (findings.matches('✗').count(), findings.matches("**✗").count());
-    for claim in [format!("[{all} defects "), format!(" {new} of them new")] {
+    let defects = findings.matches('✗').count();
+    let new_defects = findings.matches("**✗").count();
+    for claim in [format!("[{defects} defects "), format!(" {new_defects} of them new")] {
         assert!(readme.contains(&claim), "the README lacks {claim:?}");
     }
 }

@@ -47,7 +47,8 @@ fn a_failure_of_a_mutant_is_the_same_for_any_number_of_jobs_and_can_be_replayed(
     let [one, three] = [1, 3].map(|jobs| summary(&directory.run(&format!("{sweep} --jobs {jobs}"))));
     assert_eq!((&one["fingerprint"], &one["failures"]), (&three["fingerprint"], &three["failures"]));
     let Value::Object(failure) = &one["failures"][0] else { panic!("{one}") };
-    let (argument, seed) = (failure["argument"].as_str().unwrap(), &failure["seed"]);
+    let argument = failure["argument"].as_str().unwrap();
+    let seed = &failure["seed"];
     directory
         .run(&format!("run {argument} --seed {seed}"))
         .expect(1, failure["fingerprint"].as_str().unwrap());
@@ -227,7 +228,8 @@ fn a_cause_is_announced_and_explained_once_by_its_smallest_run() {
     let directory = TestDirectory::new();
     let sweep = "sweep message-orders --inject votes_twice --seeds 60 --max-failures 99";
     let whole = summary(&directory.run(&format!("{sweep} --format json")));
-    let (failures, cause) = (whole["failures"].as_array().unwrap(), &whole["causes"][0]);
+    let failures = whole["failures"].as_array().unwrap();
+    let cause = &whole["causes"][0];
     let smallest = failures.iter().min_by_key(|failure| failure["step"].as_u64()).unwrap();
     assert!(5 <= failures.len() && *smallest != failures[0], "{whole}");
     assert_eq!((&cause["name"], &cause["steps"]), (&Value::from("vote_once"), &smallest["step"]));
@@ -274,7 +276,8 @@ fn merge_reports_shards_that_stopped_early() {
 fn signalled(directory: &TestDirectory, sweep: &str, signals: &[Signal]) -> CommandResult {
     let mut command = shell(&directory.dir, &format!("exec nohup seaworthy {sweep}"));
     let mut child = command.stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
-    let (mut reader, mut stdout) = (BufReader::new(child.stdout.take().unwrap()), String::new());
+    let mut reader = BufReader::new(child.stdout.take().unwrap());
+    let mut stdout = String::new();
     reader.read_line(&mut stdout).unwrap();
     for signal in signals {
         signal.send(&child);

@@ -79,7 +79,8 @@ fn the_json_may_have_a_byte_order_mark_or_utf_16() {
         directory.run("new --compose c.json -").expect(0, "café").stdout
     };
     let text = json!({"name": "shop", "services": {"a": {"image": "a", "command": ["café"]}}}).to_string();
-    let (clean, marked) = (converted(text.as_bytes()), format!("\u{feff}{text}\r\n"));
+    let clean = converted(text.as_bytes());
+    let marked = format!("\u{feff}{text}\r\n");
     assert_eq!(converted(marked.as_bytes()), clean);
     assert_eq!(converted(&Vec::from_iter(marked.encode_utf16().flat_map(u16::to_le_bytes))), clean);
 }
@@ -260,7 +261,8 @@ fn unusual_names_addresses_sizes_and_volumes_run() {
 fn arguments_and_variables_reach_the_program_as_they_are() {
     require!(linux_host);
     for text in ["$HOME ${IP} $$ $(id) \"a\" \\n", "'''\n[[roles]]\t\u{1b}[0m\u{7f}é # \"\"\"\\"] {
-        let (directory, escaped) = (TestDirectory::new(), text.replace('$', "$$"));
+        let directory = TestDirectory::new();
+        let escaped = text.replace('$', "$$");
         fs::write(directory.path("expected"), text.repeat(2)).unwrap();
         let command = ["sh", "-c", r#"printf %s "$$0$$TEXT" | cmp - expected"#, &escaped];
         convert(

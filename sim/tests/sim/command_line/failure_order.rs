@@ -13,7 +13,8 @@ fn signalled_after_failure(directory: &TestDirectory, options: &str, signal: Sig
     let mut command =
         directory.command(&format!("sweep long.json failing.json --seeds 1 --jobs 2 {options}"));
     let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
-    let (mut reader, mut stderr) = (BufReader::new(child.stderr.take().unwrap()), String::new());
+    let mut reader = BufReader::new(child.stderr.take().unwrap());
+    let mut stderr = String::new();
     // It is not named while the endless run could still take its place as the only failure that counts.
     let shown = if options.contains("--max-failures 1") { "a run has failed" } else { "failing.json seed 0" };
     while !stderr.contains(shown) {

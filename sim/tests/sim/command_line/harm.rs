@@ -170,8 +170,8 @@ fn bugs_compares_it_with_a_sweep_for_each_bug_that_breaks_a_rule() {
 
 #[test]
 fn bugs_names_a_bug_that_it_could_not_compare() {
-    let (directory, command) =
-        (TestDirectory::new(), "bugs --harm --harms-only --for 10min --seeds 0..1 vote_not_persisted");
+    let directory = TestDirectory::new();
+    let command = "bugs --harm --harms-only --for 10min --seeds 0..1 vote_not_persisted";
     directory.run(command).expect(0, "the first search found no violation: vote_not_persisted");
     let result = json(&directory.run(&format!("{command} --format json")).expect(0, "").stdout);
     assert_eq!(result["not_found"], serde_json::json!(["vote_not_persisted"]));

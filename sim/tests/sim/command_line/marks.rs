@@ -21,7 +21,8 @@ impl TestDirectory {
 fn places(result: &CommandResult) -> Vec<String> {
     let lines: Vec<&str> = result.stderr.lines().collect();
     let place = |pair: &[&str]| {
-        let (code, line) = (pair[0].split(['[', ']']).nth(1)?, pair[1].split_once("--> a.json:")?.1);
+        let code = pair[0].split(['[', ']']).nth(1)?;
+        let line = pair[1].split_once("--> a.json:")?.1;
         Some(format!("{code}:{}", line.split(':').next()?))
     };
     lines.windows(2).filter_map(place).collect()

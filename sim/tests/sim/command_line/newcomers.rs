@@ -136,8 +136,8 @@ fn the_failure_of_a_server_leads_to_the_command_with_its_system() {
     let scenario = r#"{"name": "x", "claim": "It reads.", "duration": "1s", "workload": {"clients": 1}}"#;
     fs::write(directory.path("x.json"), scenario).unwrap();
     let run = json(&directory.run("--system db.toml run x.json --format json").expect(1, "").stdout);
-    let (failure, program) =
-        (run["artifact"].as_str().unwrap(), "seaworthy --system db.toml --system-timeout 120s");
+    let failure = run["artifact"].as_str().unwrap();
+    let program = "seaworthy --system db.toml --system-timeout 120s";
     directory.run("replay --trace").expect(2, &format!("try: {program} replay --trace\n"));
     directory.run(&format!("run {failure}")).expect(2, &format!("{program} replay {failure}"));
     directory.run(&format!("explain {failure}")).expect(2, &format!("try: seaworthy replay {failure}"));

@@ -37,7 +37,8 @@ fn the_json_of_a_run_is_one_object_on_one_line() {
         "wall_seconds",
     ];
     for (run, of_failure) in runs.iter().zip([&[][..], &["artifact", "cause_id", "explanation"]]) {
-        let (mut found, mut expected) = (keys(run), [&fields, of_failure].concat());
+        let mut found = keys(run);
+        let mut expected = [&fields, of_failure].concat();
         found.sort_unstable();
         expected.sort_unstable();
         assert_eq!(found, expected);

@@ -38,7 +38,8 @@ fn a_test_of_a_missing_path_fails() {
 
 #[test]
 fn a_folder_names_what_it_skips() {
-    let (directory, names) = (TestDirectory::new(), ["x.jsonc", "Y.JSON", "x.yaml"]);
+    let directory = TestDirectory::new();
+    let names = ["x.jsonc", "Y.JSON", "x.yaml"];
     fs::create_dir_all(directory.path("mine/.hidden")).unwrap();
     for name in names {
         fs::copy(directory.path("failing.json"), directory.path("mine").join(name)).unwrap();

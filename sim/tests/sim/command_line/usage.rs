@@ -417,7 +417,8 @@ fn an_injected_bug_is_part_of_the_argument_that_repeats_its_run() {
     let summary: serde_json::Value = serde_json::from_slice(&in_empty_dir(&sweep).stdout).unwrap();
     let failure = &summary["failures"][0];
     assert_eq!(failure["argument"], "message-orders#inject=votes_twice");
-    let (seed, fingerprint) = (failure["seed"].to_string(), failure["fingerprint"].as_str().unwrap());
+    let seed = failure["seed"].to_string();
+    let fingerprint = failure["fingerprint"].as_str().unwrap();
     for same in [&["message-orders#inject=votes_twice"][..], &["message-orders", "--inject", "votes_twice"]] {
         let text = as_text(&in_empty_dir(&[&["run", "--seed", &seed], same].concat()));
         assert!(text.contains("VIOLATION vote_once") && text.contains(fingerprint), "{text}");

@@ -22,7 +22,8 @@ fn looks_up(names: &str, seconds: u32) -> String {
 #[ignore = "slow: runs real programs on the Linux host"]
 fn a_name_resolves_while_its_node_runs_even_if_that_is_paused_or_cut_off() {
     require!(linux_host);
-    let (db, tests) = ("aliases = ['pg']\nready = 'false'", looks_up("pg 10.0.0.1 n1", 8));
+    let db = "aliases = ['pg']\nready = 'false'";
+    let tests = looks_up("pg 10.0.0.1 n1", 8);
     let directory = services("", &[("db", db), ("tests", &tests)]);
     let actions = [
         (1, r#""kill": [1]"#),
@@ -34,7 +35,8 @@ fn a_name_resolves_while_its_node_runs_even_if_that_is_paused_or_cut_off() {
         (6, r#""stop": 1"#),
         (7, r#""restart": [1]"#),
     ];
-    let (up, down) = ("10.0.0.1 pg 10.0.0.1 test-db-1.test_default 10.0.0.1 n1", "none none 10.0.0.1 n1");
+    let up = "10.0.0.1 pg 10.0.0.1 test-db-1.test_default 10.0.0.1 n1";
+    let down = "none none 10.0.0.1 n1";
     let printed = results(run(&directory, &timeline(2, &actions), "--without liveness.health"));
     assert_eq!(printed, [up, down, up, up, down, up, down, up]);
     let without_fault = results(run(&directory, &without_dns(2, &actions), "--without liveness.health"));

@@ -47,8 +47,8 @@ fn two_leaders_of_a_term_are_undecided_until_the_process_declares_that_it_has_on
 #[test]
 fn a_node_that_contradicts_itself_is_found_replayed_and_shrunk() {
     let Some(seaworthy) = Seaworthy::with_python() else { return };
-    let (system, expected) =
-        (detector("", ""), ["VIOLATION facts_agree", "had stated that port 1", "states that"]);
+    let system = detector("", "");
+    let expected = ["VIOLATION facts_agree", "had stated that port 1", "states that"];
     let text =
         seaworthy.expect(&system, "sweep staged --inject forgets_incarnation --max-failures 1", 1, &expected);
     let saved = text.split_whitespace().find(|word| word.starts_with("seaworthy.out/")).unwrap();
@@ -59,7 +59,8 @@ fn a_node_that_contradicts_itself_is_found_replayed_and_shrunk() {
 #[test]
 fn the_properties_of_a_process_find_its_bug() {
     let Some(seaworthy) = with_template() else { return };
-    let (system, command) = (detector("", ""), "run a.json --inject never_revives");
+    let system = detector("", "");
+    let command = "run a.json --inject never_revives";
     seaworthy.expect(&system, command, 1, &[r#"VIOLATION "accurate" at 9."#, "n1 reports: n2 is dead"]);
     seaworthy.expect(
         &system,

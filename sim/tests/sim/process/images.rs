@@ -153,14 +153,16 @@ fn a_role_has_its_own_root_and_the_health_check_of_its_image() {
 fn the_timeout_of_an_images_health_check_counts_unless_a_key_replaces_it() {
     require!(linux_host);
     let with_timeout = |nanoseconds: i64| {
-        let (directory, test) = (with_image(), r#""Test": ["CMD", "sleep", "0.8"]"#);
+        let directory = with_image();
+        let test = r#""Test": ["CMD", "sleep", "0.8"]"#;
         let check = format!(r#""Healthcheck": {{{test}, "Timeout": {nanoseconds}}}, "#);
         directory
             .shell(&format!("sed -i 's/.User/{check}&/' config.json; tar rf image.tar config.json"))
             .expect(0, "");
         directory
     };
-    let (short, default) = (with_timeout(500_000_000), with_timeout(0));
+    let short = with_timeout(500_000_000);
+    let default = with_timeout(0);
     let role = "[[roles]]\nname = 'db'\ncount = 1";
     for (directory, keys, is_ready) in [
         (&short, String::new(), false),

@@ -67,8 +67,9 @@ fn a_step_that_is_too_slow_only_once_is_no_difference_between_runs() {
     let seaworthy = Seaworthy::new();
     let idle = r#"{"name": "idle", "claim": "It holds.", "duration": "1ms", "liveness": {"check": false}}"#;
     std::fs::write(seaworthy.0.path().join("idle.json"), idle).unwrap();
-    let (once, run) = (raft("mkdir once 2>/dev/null && sleep 600"), "--system-timeout 100ms run idle.json");
-    seaworthy.expect(&once, run, 3, &["UNDECIDED", "too slow: raise --system-timeout"]);
+    let hangs_once = raft("mkdir once 2>/dev/null && sleep 600");
+    let run = "--system-timeout 100ms run idle.json";
+    seaworthy.expect(&hangs_once, run, 3, &["UNDECIDED", "too slow: raise --system-timeout"]);
     seaworthy.expect(&raft("sleep 600"), run, 1, &["VIOLATION process_protocol", "it hangs"]);
 }
 
@@ -124,7 +125,8 @@ fn a_sweep_stops_if_its_first_runs_are_all_undecided_for_one_cause() {
 
 #[test]
 fn json_says_that_a_run_is_unsupported_and_merge_reads_that() {
-    let (seaworthy, system) = (Seaworthy::new(), server(FORKS));
+    let seaworthy = Seaworthy::new();
+    let system = server(FORKS);
     let cutoff = [r#""cutoff":"unsupported""#, "fork, at main.sh:7"];
     assert!(
         seaworthy.expect(&system, "run calm.json --format json", 3, &cutoff).starts_with(r#"{"type":"run","#)

@@ -71,7 +71,8 @@ fn the_text_of_a_system_stays_text() {
 
 #[test]
 fn paths_and_files_stay_text_and_suggested_commands_work() {
-    let (folder, text) = (Seaworthy::new(), odd_text(&mut TestRunner::default()));
+    let folder = Seaworthy::new();
+    let text = odd_text(&mut TestRunner::default());
     let write = |name: &str, content: String| std::fs::write(folder.0.path().join(name), content).unwrap();
     let run = |line: &str| safe_output(&folder, "", &text, line);
     let missed = json!([{"that": {"elections_at_least": 99}}]);

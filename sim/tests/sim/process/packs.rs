@@ -142,7 +142,8 @@ fn a_wrong_pack_is_refused_and_leaves_no_file() {
         directory.shell("TMPDIR=tmp seaworthy replay y.pack").expect(code, text);
         assert_eq!(directory.path("tmp").read_dir().unwrap().count(), 0, "{text}");
     };
-    let (whole, entries) = (fs::read(directory.path("x.pack")).unwrap(), entries(&directory));
+    let whole = fs::read(directory.path("x.pack")).unwrap();
+    let entries = entries(&directory);
     for position in [0, whole.len() / 2, whole.len() - 1] {
         let mut flipped = whole.clone();
         flipped[position] ^= 1;
@@ -150,7 +151,8 @@ fn a_wrong_pack_is_refused_and_leaves_no_file() {
         refuse(&whole[..position], 2, "y.pack is damaged");
     }
     let refuse_changed = |change: fn(&mut Entries), code, text| {
-        let (mut entries, mut archive) = (entries.clone(), tar::Builder::new(Vec::new()));
+        let mut entries = entries.clone();
+        let mut archive = tar::Builder::new(Vec::new());
         change(&mut entries);
         for (mut header, bytes) in entries {
             header.set_cksum();

@@ -166,8 +166,8 @@ fn only_consumers_that_confirm_late_or_elsewhere_find_the_mistakes_of_receipts()
     for (option, bug) in
         [("held_messages = 4", "one_receipt"), ("confirms_anywhere = true", "local_receipts")]
     {
-        let (directory, inject) =
-            (store(&format!("{QUEUE}workloads.queue.{option}")).unwrap(), format!("--inject {bug}"));
+        let directory = store(&format!("{QUEUE}workloads.queue.{option}")).unwrap();
+        let inject = format!("--inject {bug}");
         run(&plain, &fields, &inject).expect(0, "");
         run(&directory, &fields, "").expect(0, "");
         run(&directory, &fields, &inject).expect(1, "queue.repeated");
@@ -178,10 +178,8 @@ fn only_consumers_that_confirm_late_or_elsewhere_find_the_mistakes_of_receipts()
 fn a_scenario_names_the_message_and_the_node_of_a_confirm() {
     require!(linux_host);
     let Some(directory) = store(QUEUE) else { return };
-    let (put, take) = (
-        |value: Value| invoke(1, 1, json!({"type": "put", "value": value})),
-        || invoke(1, 1, json!({"type": "take"})),
-    );
+    let put = |value: Value| invoke(1, 1, json!({"type": "put", "value": value}));
+    let take = || invoke(1, 1, json!({"type": "take"}));
     for (node, code, text) in [(1, 0, "confirm 7"), (2, 1, "queue.repeated")] {
         let confirm = invoke(1, node, json!({"type": "confirm", "value": 7}));
         let events = [

@@ -124,7 +124,8 @@ fn only_a_supervised_role_may_panic_and_only_during_a_fault() {
             "start = '[ -e /data/ran ] || {{ : >/data/ran; sleep 3; echo fatal: timeout; kill -{signal} $$; }}; {again}'"
         )
     };
-    let (supervised, pause) = ("supervised = true", &[(2, r#""pause": 1"#)][..]);
+    let supervised = "supervised = true";
+    let pause = &[(2, r#""pause": 1"#)][..];
     for (of_file, of_role, signal, actions, code) in [
         ("", supervised, "ABRT", pause, 0),
         ("", supervised, "ABRT", &[], 1),

@@ -172,14 +172,17 @@ fn a_node_that_returns_a_later_write_has_lost_the_update_and_is_not_behind() {
 fn the_switch_restores_the_loss_and_only_its_released_id_matches_both() {
     require!(linux_host);
     let Some(directory) = cluster(write(), &[3]) else { return };
-    let (behind, lost) = ("--inject deaf", "--inject deaf --without register.behind");
-    let (new, old) = (result(&directory, behind), result(&directory, lost));
+    let behind_flags = "--inject deaf";
+    let lost_flags = "--inject deaf --without register.behind";
+    let new = result(&directory, behind_flags);
+    let old = result(&directory, lost_flags);
     assert_eq!((&new["fingerprint"], &new["steps"]), (&old["fingerprint"], &old["steps"]));
-    let text = directory.run(&format!("sweep x.json --seeds 1 {lost}")).expect(1, "[register.lost]").text();
+    let text =
+        directory.run(&format!("sweep x.json --seeds 1 {lost_flags}")).expect(1, "[register.lost]").text();
     let id = text.split_whitespace().find(|word| word.starts_with("register.lost-")).expect(&text);
     for (id, code, part) in [(id, 1, "[register.behind]"), (OF_LOSS, 0, "known cause")] {
         std::fs::write(directory.path("known.txt"), format!("{id} it is being fixed")).unwrap();
-        directory.run(&format!("sweep x.json --seeds 1 {behind} --known known.txt")).expect(code, part);
+        directory.run(&format!("sweep x.json --seeds 1 {behind_flags} --known known.txt")).expect(code, part);
     }
 }
 

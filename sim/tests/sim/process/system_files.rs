@@ -86,10 +86,11 @@ fn power_loss_rules_out_the_fault_crash() {
         system(&format!("start = 'true'\n{keys}")).run("list faults -q").expect(0, "kill\n").stdout
     };
     let has_crash = |faults: &str| faults.lines().any(|name| name == "crash");
-    let (all, fewer) = (faults(""), faults("unsupported_faults = ['power_loss', 'short_stall']"));
-    assert!(has_crash(&all) && all.ends_with("\nstall\nshort_stall\n"), "{all}");
-    assert!(!has_crash(&fewer) && fewer.ends_with("\nstall\n"), "{fewer}");
-    assert_eq!(fewer, faults("unsupported_faults = ['crash', 'short_stall']"));
+    let all_faults = faults("");
+    let fewer_faults = faults("unsupported_faults = ['power_loss', 'short_stall']");
+    assert!(has_crash(&all_faults) && all_faults.ends_with("\nstall\nshort_stall\n"), "{all_faults}");
+    assert!(!has_crash(&fewer_faults) && fewer_faults.ends_with("\nstall\n"), "{fewer_faults}");
+    assert_eq!(fewer_faults, faults("unsupported_faults = ['crash', 'short_stall']"));
     assert!(!has_crash(&faults("[[roles]]\nname = 'db'\nunsupported_faults = ['power_loss']")));
 }
 

@@ -144,7 +144,8 @@ fn faults_spare_the_setup_the_first_command_and_the_host_of_the_tests() {
     require!(linux_host);
     let once = "read now </dev/tcp/10.0.0.1/7000";
     let suite = Suite::new(STORE, &[("first_a", "sleep 2"), ("serial_driver_a", once)]);
-    let (kill, driver) = (r#"{"kill": ["all"]}"#, "serial_driver_a");
+    let kill = r#"{"kill": ["all"]}"#;
+    let driver = "serial_driver_a";
     suite.scenario(&[(0, driver), (5, kill), (10, kill), (20, driver)]);
     suite.expect("sweep x.json --seeds 1", 4, &["no test command was exposed to a fault"]);
     suite.scenario(&[(0, driver), (15, kill), (20, driver)]).expect(

@@ -21,8 +21,8 @@ impl Seaworthy {
         let result = CommandResult::of(
             program.args(["--system", new]).args(command.split(' ')).args(["--upgrade-from", old]),
         );
-        let (text, words) =
-            (result.text(), Vec::from_iter(result.text().split_whitespace().map(str::to_owned)).join(" "));
+        let text = result.text();
+        let words = Vec::from_iter(text.split_whitespace()).join(" ");
         assert_eq!(result.code, code, "{text}");
         parts.iter().for_each(|part| assert!(words.contains(part), "no {part:?} in: {text}"));
         text
@@ -55,7 +55,8 @@ fn the_default_sweep_finds_each_mistake_and_says_that_it_needs_both_versions() {
 #[ignore = "slow: takes several CPU-seconds"]
 fn a_compatible_pair_passes() {
     let Some(seaworthy) = Seaworthy::with_python() else { return };
-    let (pair, seeds) = ([&*version("old"), &version("new")], short_or_full(plain_or_gate(3, 10), 40));
+    let pair = [&*version("old"), &version("new")];
+    let seeds = short_or_full(plain_or_gate(3, 10), 40);
     seaworthy.expect_of_pair(
         pair,
         &format!("sweep upgrades --seeds {seeds} --jobs 2"),

@@ -34,7 +34,8 @@ fn each_command_is_listed_with_its_help() {
 #[test]
 fn each_example_has_valid_options() {
     require!(bash);
-    let (directory, page) = (TestDirectory::new(), crate::generated_files::read("docs/commands.md"));
+    let directory = TestDirectory::new();
+    let page = crate::generated_files::read("docs/commands.md");
     let examples = Vec::from_iter(page.lines().filter_map(|line| line.strip_prefix("  seaworthy ")));
     assert!(40 < examples.len());
     // All that follows the program of `process check` belongs to that program.

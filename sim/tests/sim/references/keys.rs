@@ -32,9 +32,11 @@ struct Section<'a> {
     example: &'a Value,
 }
 
-/// The sections of the page, and all that the schema fails to state.
+/// Returns the text of the page's sections, and a list of what the schema fails to document.
 fn reference(schema: &Value) -> (String, Vec<String>) {
-    let (mut sections, mut text, mut gaps) = (Vec::new(), String::new(), Vec::new());
+    let mut sections = Vec::new();
+    let mut text = String::new();
+    let mut gaps = Vec::new();
     collect(schema, "", &Value::Null, &mut sections);
     let mut details = Details::default();
     for section in sections {

@@ -44,13 +44,18 @@ fn waivers(rule: Rule) -> String {
         weaken(&mut promises);
         rule.is_waived_by(&promises)
     };
+    let allow_stale_reads = |promises: &mut Promises| {
+        promises.stale_register_reads = true;
+        promises.stale_counter_reads = true;
+    };
+    let allow_repeated_deliveries = |promises: &mut Promises| {
+        promises.repeated_log_deliveries = true;
+        promises.repeated_queue_deliveries = true;
+    };
     let flags = [
-        ("stale_reads", is_waived(&|it| (it.stale_register_reads, it.stale_counter_reads) = (true, true))),
+        ("stale_reads", is_waived(&allow_stale_reads)),
         ("repeated_appends", is_waived(&|it| it.repeated_appends = true)),
-        (
-            "repeated_deliveries",
-            is_waived(&|it| (it.repeated_log_deliveries, it.repeated_queue_deliveries) = (true, true)),
-        ),
+        ("repeated_deliveries", is_waived(&allow_repeated_deliveries)),
     ];
     let flags = flags.into_iter().filter(|(_, waives)| *waives).map(|(name, _)| name.to_owned());
     let levels = Isolation::ALL.iter().filter(|level| is_waived(&|it| it.isolation = **level));

@@ -20,7 +20,8 @@ fn losses(now: &Value, released: &Value, place: &str) -> Vec<String> {
         lost.push(format!("{place}/description"));
     }
     for (keyword, new) in now.as_object().into_iter().flatten() {
-        let (old, place) = (&released[keyword], format!("{place}/{keyword}"));
+        let old = &released[keyword];
+        let place = format!("{place}/{keyword}");
         let is_kept = match keyword.as_str() {
             "$schema" | "title" | "description" | "examples" | "properties" => true,
             // A string has no keys or items that could be lost.
@@ -62,7 +63,8 @@ fn no_key_type_value_or_default_is_lost() {
 
 /// The losses if the released schema gets this value at this place. `null` removes a key.
 fn losses_with(place: &str, value: Value) -> Vec<String> {
-    let (mut edited, (parent, key)) = (json(RELEASED), place.rsplit_once('/').unwrap());
+    let mut edited = json(RELEASED);
+    let (parent, key) = place.rsplit_once('/').unwrap();
     let fields = edited.pointer_mut(parent).unwrap().as_object_mut().unwrap();
     fields.insert(key.into(), value);
     fields.retain(|_, value| !value.is_null());

@@ -226,7 +226,8 @@ impl Draw {
     }
 
     fn action(&mut self, nodes: u64, leases: bool) -> Action {
-        let (target, other) = (self.target(nodes), Target::Node(1 + self.below(nodes)));
+        let target = self.target(nodes);
+        let other = Target::Node(1 + self.below(nodes));
         match self.below(30) {
             0 => Action::Partition { groups: vec![vec![other], vec![Target::Any]] },
             1 => Action::Cut { from: vec![target], to: vec![Target::Any] },
@@ -297,7 +298,8 @@ impl Draw {
     }
 
     fn predicate(&mut self, nodes: u64) -> Predicate {
-        let (node, number) = (1 + self.below(nodes), self.below(u64::MAX));
+        let node = 1 + self.below(nodes);
+        let number = self.below(u64::MAX);
         match self.below(15) {
             0 => Predicate::LeaderExists(self.flip()),
             1 => Predicate::Leads(node),

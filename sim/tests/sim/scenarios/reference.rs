@@ -78,7 +78,8 @@ impl Reference {
             self.visit(branch, definition, prefix, values);
         }
         for value in list(&part["enum"]).iter().chain(part.get("const")) {
-            let (name, example) = (value.to_string(), Some(String::new()));
+            let name = value.to_string();
+            let example = Some(String::new());
             self.add(Row { definition: definition.into(), name, description: description(part), example });
         }
         let fields = part["properties"].as_object().into_iter().flatten();

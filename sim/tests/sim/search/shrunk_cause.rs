@@ -66,11 +66,13 @@ proptest! {
     fn the_result_has_no_worse_environment_and_needs_the_same_bugs(original in scenarios(), seed in 0..1000_u64) {
         let passes = |scenario: &Scenario, seed| run(scenario, seed).verdict == Verdict::Ok;
         prop_assume!(!passes(&original, seed) && passes(&original.without_bugs(), seed));
-        let (simulator, jobs) = (&Simulator::default(), NonZeroUsize::MIN);
+        let simulator = &Simulator::default();
+        let jobs = NonZeroUsize::MIN;
         let options = Options { simulator, jobs, candidates: 800, stop: &|| false, progress: &|_| {} };
         let ShrunkScenario { scenario, seed: new_seed, .. } = shrink(&original, seed, &options).unwrap();
         prop_assert!(run(&scenario, new_seed).steps <= run(&original, seed).steps, "{scenario}");
-        let (new, old) = (measures(&scenario), measures(&original));
+        let new = measures(&scenario);
+        let old = measures(&original);
         prop_assert!(new.iter().zip(&old).all(|(new, old)| new <= old), "{new:?} {old:?}\n{scenario}");
         for bug in &original.injected {
             let injected = Vec::from_iter(original.injected.iter().filter(|other| *other != bug).cloned());

@@ -35,7 +35,7 @@ struct Reader<'a> {
 /// Whether a claim is true, given the fields of its template. `None` is false too.
 type Check = for<'a> fn(&mut Reader<'a>, &[&'a str]) -> Option<bool>;
 
-/// A change of the sentences before they are checked.
+/// Changes a report's sentences before they are checked.
 type Edit = fn(String) -> String;
 
 /// The first template that fits decides. The beginning of a sentence can leave its rest to another template.
@@ -43,7 +43,8 @@ type Edit = fn(String) -> String;
 const CLAIMS: &[(&str, Check)] = &[
     ("After storing {}, {} wrote the older value {} again, to {} at {}", |it, f| {
         let of = |value| it.records.writes(f[1]).into_iter().filter(move |(_, _, data)| has(data, value));
-        let (first, stored) = (of(f[2]).next()?.0, of(f[0]).next()?.0);
+        let first = of(f[2]).next()?.0;
+        let stored = of(f[0]).next()?.0;
         it.value = Some(f[2]);
         Some(first < stored && of(f[2]).any(|(line, path, _)| stored < line && path == f[3] && it.records.is_at(line, f[4])))
     }),
@@ -114,7 +115,8 @@ const CLAIMS: &[(&str, Check)] = &[
     }),
     ("At {}, its process ended ({})", |it, f| Some(it.proof?.ended < it.records.find(it.node, f[0], &format!("crashed: {}", f[1]))?)),
     ("{} had removed {} from {}, but the power loss at {} brought it back", |it, f| {
-        (it.node, it.value) = (f[0], Some(f[1]));
+        it.node = f[0];
+        it.value = Some(f[1]);
         Some(it.is_found_after(it.records.find(f[0], f[3], &format!("loses the removal of {}", f[2]))?)? && has(it.wrong?.answer, f[1]))
     }),
     ("{} had {} in {}, synced, but its answer did not include that value", |it, f| Some(it.had_in_file(f)? && it.synced_at(f[0])? <= it.wrong?.left_at)),
@@ -211,7 +213,8 @@ impl<'a> Reader<'a> {
 
     /// Makes a value at a node the subject. `None` unless a client knew of it, and the wrong answer lacks it.
     fn follow(&mut self, node: &'a str, value: &'a str) -> Option<()> {
-        (self.node, self.value) = (node, Some(value));
+        self.node = node;
+        self.value = Some(value);
         self.writes = self
             .records
             .writes(node)
@@ -226,7 +229,8 @@ impl<'a> Reader<'a> {
 
     /// Makes the writes for an operation the subject. The fields are its command, the node, and the text from the path on.
     fn wrote_for(&mut self, fields: &[&'a str], is_during: bool) -> Option<bool> {
-        let (wrong, (path, rest)) = (self.wrong?, split_path(fields[2]));
+        let wrong = self.wrong?;
+        let (path, rest) = split_path(fields[2]);
         let alike = self.operations.iter().filter(|it| it.command == fields[0] && it.ended < wrong.ended);
         let writes = self.records.writes(fields[1]);
         // The report does not say which of several equal operations it means. The last one has the latest writes.
@@ -234,7 +238,9 @@ impl<'a> Reader<'a> {
         let lines = if is_during { proof.began } else { 0 }..proof.ended;
         self.writes =
             writes.iter().filter(|it| lines.contains(&it.0) && it.1 == path).map(|it| it.0).collect();
-        (self.node, self.value, self.proof) = (fields[1], None, Some(proof));
+        self.node = fields[1];
+        self.value = None;
+        self.proof = Some(proof);
         Some(!self.writes.is_empty() && (rest.is_empty() || self.read(rest)))
     }
 
@@ -281,8 +287,8 @@ impl<'a> Reader<'a> {
 
     /// Whether each start between the write of the subject and a line has found it.
     fn has_lasted_until(&self, line: usize) -> Option<bool> {
-        let (starts, lines) =
-            (self.records.starts(self.node), *self.writes.iter().rfind(|write| **write < line)?..line);
+        let starts = self.records.starts(self.node);
+        let lines = *self.writes.iter().rfind(|write| **write < line)?..line;
         Some(
             starts
                 .iter()
@@ -365,7 +371,8 @@ fn check_run(
         return Ok(());
     };
     let records = Records::new(&recording, &diary);
-    let (operations, involved) = (records.answered(), Explanation::new(&report, &recording).operations);
+    let operations = records.answered();
+    let involved = Explanation::new(&report, &recording).operations;
     let wrong = involved.first().and_then(|wrong| operations.iter().find(|it| it.number == wrong.0));
     let violation = report.violation.as_ref().unwrap().to_string();
     let mut reader = Reader {
@@ -387,8 +394,8 @@ fn check_run(
 
 /// Busy clients, and a power loss or a kill of some node every now and then.
 fn stormy(behaviour: &str, letter_keys: bool) -> Value {
-    let (millisecond, every) =
-        (json!({"constant": "1ms"}), json!({"uniform": {"min": "200ms", "max": "900ms"}}));
+    let millisecond = json!({"constant": "1ms"});
+    let every = json!({"uniform": {"min": "200ms", "max": "900ms"}});
     let nemesis =
         ["crash", "kill"].map(|fault| json!({"fault": fault, "every": every, "for": {"constant": "50ms"}}));
     json!({
@@ -401,7 +408,8 @@ fn stormy(behaviour: &str, letter_keys: bool) -> Value {
 #[test]
 #[ignore = "slow: takes several CPU-seconds"]
 fn each_claim_of_a_report_is_true() {
-    let (mut matched, mut false_claims) = (BTreeSet::new(), Vec::new());
+    let mut matched = BTreeSet::new();
+    let mut false_claims = Vec::new();
     for (name, script) in SCRIPTS {
         let scenario = stage(script);
         let errors = SEEDS.filter_map(|seed| check_run(&scenario, seed, &mut matched, |text| text).err());

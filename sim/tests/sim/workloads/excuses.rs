@@ -9,7 +9,9 @@ use seaworthy_test_support::test_size::{plain_or_gate, short_or_full};
 type Row = (Workload, Workload, [&'static str; 2], [&'static str; 2]);
 
 fn rows() -> Vec<Row> {
-    let (register, counter, queue) = (Workload::register, Workload::counter, Workload::queue);
+    let register = Workload::register;
+    let counter = Workload::counter;
+    let queue = Workload::queue;
     let strict = Workload::transactions;
     let trims = || Workload::log().trims();
     vec![

@@ -38,9 +38,12 @@ fn log() -> Workload {
 
 /// Each rule, the promise under which it is broken, and the behaviour that breaks it.
 fn mistakes() -> Vec<(&'static str, Workload, &'static str)> {
-    let (register, counter, queue) = (Workload::register, Workload::counter, Workload::queue);
+    let register = Workload::register;
+    let counter = Workload::counter;
+    let queue = Workload::queue;
     let strict = Workload::transactions;
-    let (serializable, snapshots) = (|| strict().serializable(), || strict().snapshot_isolation());
+    let serializable = || strict().serializable();
+    let snapshots = || strict().snapshot_isolation();
     vec![
         ("register.lost", register().without("delete"), "no sync"),
         ("register.lost", register().without("delete").without("cas").stale_reads(), "no sync"),
@@ -114,7 +117,8 @@ fn the_default_sweep_finds_each_mistake_by_its_own_rule() {
 
 #[test]
 fn a_correct_server_passes() {
-    let (strict, queue) = (Workload::transactions, Workload::queue);
+    let strict = Workload::transactions;
+    let queue = Workload::queue;
     let seeds = 0..short_or_full(plain_or_gate(1, 4), 20);
     let all = [Workload::register(), Workload::counter(), strict(), log(), queue().redelivers()];
     let design = all.into_iter().fold(ServerDesign::new(), ServerDesign::workload);
@@ -174,7 +178,8 @@ fn a_scenario_can_write_each_operation() {
         (r#"{"type": "take"}"#, "6"),
         (r#"{"type": "confirm"}"#, "ok"),
     ];
-    let (mut timeline, mut expect) = (Vec::new(), Vec::new());
+    let mut timeline = Vec::new();
+    let mut expect = Vec::new();
     for (time, (command, answer)) in (1..).zip(operations) {
         timeline.push(format!(
             r#"{{"at": "{time}s", "do": {{"invoke": {{"client": 1, "command": {command}}}}}}}"#
@@ -249,7 +254,8 @@ fn an_update_that_no_node_reads_back_is_a_standstill() {
 
 #[test]
 fn a_take_without_an_answer_excuses_a_loss_unless_the_queue_redelivers() {
-    let (design, fields) = (ServerDesign::new, after(r#"{"type": "put", "value": 1}"#));
+    let design = ServerDesign::new;
+    let fields = after(r#"{"type": "put", "value": 1}"#);
     written(design().workload(Workload::queue()), "swallows at first", &fields, Sweep::assert_holds);
     written(design().workload(Workload::queue().redelivers()), "swallows at first", &fields, |sweep| {
         assert_eq!(sweep.assert_violates(Property::QUEUE).rule(), "queue.lost");

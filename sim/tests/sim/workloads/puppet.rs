@@ -141,7 +141,8 @@ impl Puppet {
         let value = operation.rsplit(' ').next().unwrap();
         for (position, step) in steps.split(", ").enumerate().skip(first) {
             let words = Vec::from_iter(step.split(' '));
-            let (text, directory) = (words.get(2).unwrap_or(&value), ROOT);
+            let text = words.get(2).unwrap_or(&value);
+            let directory = ROOT;
             match words[..] {
                 ["append", name, ..] => {
                     let (file, offset) = self.open(name, effects);
@@ -166,7 +167,8 @@ impl Puppet {
                 ["rename", name, new] => {
                     let file = self.files.remove(name).unwrap();
                     self.files.insert(new.into(), file);
-                    let (name, to_name) = (name.into(), new.into());
+                    let name = name.into();
+                    let to_name = new.into();
                     effects.call(Call::Rename { directory, name, to_directory: ROOT, to_name });
                 }
                 ["tell", node, ..] => {
@@ -188,7 +190,8 @@ impl Puppet {
     /// Creates the file if it is missing.
     fn open(&mut self, name: &str, effects: &mut Effects<Server>) -> (u64, u64) {
         *self.files.entry(name.into()).or_insert_with(|| {
-            let (name, file) = (name.to_owned(), self.next_file);
+            let name = name.to_owned();
+            let file = self.next_file;
             self.next_file += 1;
             effects.call(Call::Create { directory: ROOT, name, file, kind: FileKind::File, mode: 0o600 });
             (file, 0)

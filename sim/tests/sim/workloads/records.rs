@@ -47,7 +47,8 @@ pub(super) fn fields<'a>(template: &str, text: &'a str) -> Option<Vec<&'a str>> 
 
 impl<'a> Records<'a> {
     pub(super) fn new(recording: &'a Recording, diary: &'a [Entry]) -> Self {
-        let (mut lines, mut writes) = (Vec::new(), Vec::new());
+        let mut lines = Vec::new();
+        let mut writes = Vec::new();
         for line in &recording.trace {
             let (host, text) = line.text.split_once(' ').unwrap_or_default();
             let mut entry =
@@ -73,7 +74,9 @@ impl<'a> Records<'a> {
                 (0..ended).rev().find_map(|it| Some((it, self.lines[it].text.strip_prefix(&asks)?)))?;
             let to_client = format!("client packet: Data to {},", line.host);
             let packet = self.lines[began..ended].iter().rfind(|line| line.text.starts_with(&to_client))?;
-            let (number, node, left_at) = (number.parse().unwrap(), packet.host, packet.at - LATENCY);
+            let number = number.parse().unwrap();
+            let node = packet.host;
+            let left_at = packet.at - LATENCY;
             let is_answer = !["unknown", "refused"].contains(&answer);
             is_answer.then_some(Answered { number, command, answer, began, ended, node, left_at })
         };
@@ -119,7 +122,7 @@ impl<'a> Records<'a> {
         self.of(node).filter_map(start).collect()
     }
 
-    /// The line at which the first sync has ended that began after the write at a line, if it has succeeded.
+    /// Finds the first sync that began after the line `write`, and returns the line where it ended. `None` if it failed.
     pub(super) fn sync_of(&self, write: usize) -> Option<usize> {
         let Line { host, text, .. } = self.lines[write];
         let path = text.rsplit(' ').next()?;
@@ -127,14 +130,18 @@ impl<'a> Records<'a> {
             ["files: begins to sync P", "files: the sync of P ends", "host: the sync of P fails"]
                 .map(|text| text.replace('P', path));
         // Syncs that began before the write may end after it.
-        let (mut earlier, mut has_begun) = (0_u32, false);
+        let mut earlier_syncs = 0_u32;
+        let mut has_begun = false;
         for (position, line) in self.of(host) {
             match line.text {
                 "files: has its files installed" if write < position => return Some(position),
-                text if text.starts_with("crashed") => (earlier, has_begun) = (0, false),
-                text if text == begins && position < write => earlier += 1,
+                text if text.starts_with("crashed") => {
+                    earlier_syncs = 0;
+                    has_begun = false;
+                }
+                text if text == begins && position < write => earlier_syncs += 1,
                 text if text == begins => has_begun = true,
-                text if (text == ends || text == fails) && 0 < earlier => earlier -= 1,
+                text if (text == ends || text == fails) && 0 < earlier_syncs => earlier_syncs -= 1,
                 text if has_begun && (text == ends || text == fails) => {
                     return (text == ends).then_some(position);
                 }

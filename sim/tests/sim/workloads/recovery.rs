@@ -75,7 +75,8 @@ fn an_old_key_must_take_an_update_again() {
 
 #[test]
 fn copies_that_may_lag_agree_in_the_end() {
-    let (stale, writes) = (|| Workload::register().stale_reads(), [write("1s", 1), write("1s", 2)]);
+    let stale = || Workload::register().stale_reads();
+    let writes = [write("1s", 1), write("1s", 2)];
     run(stale(), "keeps two values", &writes, |sweep| {
         violates("register.diverged", "copies differ")(sweep.seeds(0..20))
     });

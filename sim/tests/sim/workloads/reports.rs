@@ -146,7 +146,8 @@ fn a_loss_that_a_take_without_an_answer_excuses_is_counted() {
 #[test]
 fn an_answer_that_no_node_has_given_is_blamed_on_the_client() {
     // The next request kills the node.
-    let (kill, restart) = (r#"{"kill_at": {"node": 1, "point": "after_append"}}"#, r#"{"restart": [1]}"#);
+    let kill = r#"{"kill_at": {"node": 1, "point": "after_append"}}"#;
+    let restart = r#"{"restart": [1]}"#;
     for (actions, operation) in [
         ([WRITE, kill, READ].join(","), "read b"),
         ([kill, READ, WRITE, restart, READ].join(","), "write b 7000001"),

@@ -87,7 +87,8 @@ pub(super) fn stage(script: &'static [&'static str]) -> serde_json::Value {
     SCRIPT.set(script);
     let design = ServerDesign::new().posix_names().survives_lost_disk();
     DESIGN.set(design.workload(Workload::register()).workload(Workload::counter()));
-    let (millisecond, timeline) = (serde_json::json!({"constant": "1ms"}), timeline(script));
+    let millisecond = serde_json::json!({"constant": "1ms"});
+    let timeline = timeline(script);
     serde_json::json!({
         "name": "x", "claim": "It holds.", "duration": "3s", "cluster": {"nodes": 3}, "timeline": timeline,
         "network": {"latency": millisecond, "client_latency": millisecond}, "disk": {"sync": millisecond},
@@ -96,8 +97,8 @@ pub(super) fn stage(script: &'static [&'static str]) -> serde_json::Value {
 
 /// Makes one recorded run. A script fails whatever the faults are, so no control runs are made, and all its faults count as needed.
 pub(super) fn run_recorded(scenario: &serde_json::Value, seed: u64) -> (RunReport, Recording) {
-    let (scenario, declaration) =
-        (serde_json::from_value(scenario.clone()).unwrap(), Declaration::of::<Server>());
+    let scenario = serde_json::from_value(scenario.clone()).unwrap();
+    let declaration = Declaration::of::<Server>();
     let mut settings = Settings::of(&declaration);
     settings.options.record = true;
     let (report, mut recording) = run_replica::<Server>(

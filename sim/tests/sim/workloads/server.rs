@@ -193,7 +193,8 @@ impl Server {
         effects.call(Call::Listen { port: PORT });
         self.next_file = host.next_file;
         let Some(journal) = host.files.iter().find(|stored| stored.kind == FileKind::File) else {
-            let (name, file) = ("journal".into(), host.next_file);
+            let name = "journal".into();
+            let file = host.next_file;
             self.journal = (file, 0);
             return effects.call(Call::Create {
                 directory: ROOT,
@@ -246,7 +247,8 @@ impl Server {
             self.send(None, asked, effects);
             return self.answer(stream, effects);
         }
-        let ((file, offset), mut data) = (self.journal, line_of(&asked));
+        let (file, offset) = self.journal;
+        let mut data = line_of(&asked);
         self.journal.1 += data.len() as u64;
         if self.behaviour == "scrambles" {
             self.copy_without_sync(data.clone(), effects);
@@ -265,7 +267,8 @@ impl Server {
 
     fn copy_without_sync(&mut self, data: Vec<u8>, effects: &mut Effects<Self>) {
         self.next_file += 1;
-        let (file, name) = (self.next_file, format!("copy{}", self.next_file));
+        let file = self.next_file;
+        let name = format!("copy{}", self.next_file);
         effects.call(Call::Create { directory: ROOT, name, file, kind: FileKind::File, mode: 0o600 });
         diary::write(file, 0, data, effects);
     }

@@ -81,7 +81,8 @@ impl Store {
 
     /// Whether a behaviour keeps this request from being served.
     fn refuses(&self, asked: &Asked, command: &Command) -> bool {
-        let (is_update, is_early) = (!matches!(command, Command::Read { .. }), asked.at < LATE);
+        let is_update = !matches!(command, Command::Read { .. });
+        let is_early = asked.at < LATE;
         let is_locked =
             |key: &String| self.changes.get(key).is_some_and(|all| Some(all[0].request) <= self.restart);
         match (self.behaviour, command) {
@@ -267,7 +268,8 @@ impl Store {
     }
 
     fn append_element(&mut self, key: &str, value: &str, asked: &Asked, accesses: &[Access]) {
-        let (shown, request) = (self.shown.get(key).copied().unwrap_or(0), self.requests);
+        let shown = self.shown.get(key).copied().unwrap_or(0);
+        let request = self.requests;
         let reads = accesses.iter().filter(|access| matches!(access, Access::Read { .. })).count();
         let last_request = |key: &str| self.changes.get(key)?.last().map(|it| it.request);
         // The transaction that has appended here last, and has also appended to the last list of this one.
