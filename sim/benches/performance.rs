@@ -54,7 +54,9 @@ fn main() {
     println!("{:<42} {:>9} {:>9} {:>9}  unit", "figure", "min", "median", "max");
     for (name, unit, values) in &mut figures {
         values.sort_by(f64::total_cmp);
-        let (min, median, max) = (values[0], values[ROUNDS / 2], values[ROUNDS - 1]);
+        let min = values[0];
+        let median = values[ROUNDS / 2];
+        let max = values[ROUNDS - 1];
         println!("{name:<42} {min:>9.2} {median:>9.2} {max:>9.2}  {unit}");
     }
     let median = |position: usize| figures[position].2[ROUNDS / 2];
@@ -176,7 +178,8 @@ fn memory() {
         let output = Command::new(me).env(MEMORY_CHILD, seconds.to_string()).output().expect("it runs again");
         String::from_utf8(output.stdout).expect("numbers").trim().parse::<u64>().expect("KiB")
     };
-    let (short, long) = (peak(60), peak(600));
+    let short = peak(60);
+    let long = peak(600);
     println!("peak memory: {short} KiB for 60 simulated seconds, {long} KiB for 600");
 }
 
