@@ -455,10 +455,8 @@ mod tests {
     #[test]
     fn the_readme_lists_the_partly_supported_calls() {
         let row = |[call, feature, effect]: &[&str; 3]| format!("| `{call}` | {feature} | {effect} |\n");
-        let (path, head) = (
-            concat!(env!("CARGO_MANIFEST_DIR"), "/README.md"),
-            "| call | feature | on a host |\n|---|---|---|\n",
-        );
+        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/README.md");
+        let head = "| call | feature | on a host |\n|---|---|---|\n";
         let page = std::fs::read_to_string(path).unwrap();
         let before = page.split_once(head).unwrap().0;
         let expected =

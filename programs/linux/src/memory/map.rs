@@ -191,7 +191,9 @@ mod tests {
 
     #[test]
     fn a_map_agrees_with_a_list_of_pages() {
-        let (mut random, mut map, mut pages) = (Random::new(1, "test"), Map::default(), [None; 48]);
+        let mut random = Random::new(1, "test");
+        let mut map = Map::default();
+        let mut pages = [None; 48];
         for _ in 0..2_000 {
             let start = random.below(40);
             let range = start..start + 1 + random.below(8);

@@ -229,7 +229,8 @@ mod tests {
 
     #[test]
     fn a_block_from_before_the_shared_heap_never_enters_it() {
-        let (allocator, layout) = (heap(System), Layout::new::<[u8; 20]>());
+        let allocator = heap(System);
+        let layout = Layout::new::<[u8; 20]>();
         // SAFETY: No other test makes or uses a heap. Each block is used within its size, and given up once.
         unsafe {
             let [freed, grown] = [(); 2].map(|()| allocator.alloc(layout));

@@ -22,7 +22,8 @@ fn a_copy_at_each_step_ends_like_the_original() {
     let command = format!("'{}' processes; echo $?", *PROGRAM);
     let expected = run(&command, 1);
     assert_eq!((expected.log.len(), &*expected.log[6]), (7, "0"), "{expected:?}");
-    let (mut host, mut copies) = (Host::start(&command, 1, &[]), 0);
+    let mut host = Host::start(&command, 1, &[]);
+    let mut copies = 0;
     host.receive();
     while let Some(mut parked) = host.copy() {
         assert!(host.answer());
@@ -45,10 +46,12 @@ fn a_copy_between_the_starts_of_a_program_ends_like_the_original() {
         "for round in 1 2 3; do for case in {cases}; do ROUND=$round '{}' $case; sleep 1; done; done",
         compile("reuse", &[])
     );
-    let (mut host, mut copies) = (Host::start(&command, 1, &[]), 0);
+    let mut host = Host::start(&command, 1, &[]);
+    let mut copies = 0;
     host.receive();
     while let Some(copy) = host.copy() {
-        (host, copies) = (copy, copies + 1);
+        host = copy;
+        copies += 1;
         assert!(host.answer());
         host.receive();
     }

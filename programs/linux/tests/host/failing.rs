@@ -63,7 +63,8 @@ fn what_differs_from_linux_has_a_mark() {
 #[test]
 fn a_spin_loop_that_depends_on_its_count_never_goes_on_and_names_its_place() {
     let mut host = Host::start(&hazard("spin_that_tests_its_counter"), 1, &[]);
-    let (pid, errors) = (host.process.id().to_string(), host.process.stderr.take().expect("it is a pipe"));
+    let pid = host.process.id().to_string();
+    let errors = host.process.stderr.take().expect("it is a pipe");
     // The host ignores the question while its kernel runs.
     let script = "while kill -WINCH $0; do sleep 0.1; done";
     let mut asker =

@@ -8,7 +8,8 @@ fn the_model_and_the_run_are_the_same_whether_or_not_cpuid_can_trap() {
     for flags in [&[][..], &["-static"]] {
         let program = compile("processor", flags);
         let command = format!("'{program}'");
-        let (usual, replaced) = (run(&command, 1), Host::launched_by(&program, &command).finish());
+        let usual = run(&command, 1);
+        let replaced = Host::launched_by(&program, &command).finish();
         let expected = [
             "Virtual processor @ 2.00GHz",
             "haswell 1, avx2 1, avx512f 0",

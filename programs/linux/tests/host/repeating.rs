@@ -18,7 +18,8 @@ fn repeated(case: &str, seed: u64) -> Run {
 
 #[test]
 fn each_source_of_chance_follows_the_seed() {
-    let (one, other) = (repeated("chance", 1).log, repeated("chance", 2).log);
+    let one = repeated("chance", 1).log;
+    let other = repeated("chance", 2).log;
     assert_eq!(one.len(), 5);
     assert!(one.iter().zip(&other).all(|(one, other)| one != other), "{one:?} {other:?}");
 }

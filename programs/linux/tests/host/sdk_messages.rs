@@ -13,7 +13,8 @@ fn message(name: &str, details: &str) -> String {
 
 #[test]
 fn a_dynamic_program_gets_the_library_of_the_host_in_place_of_any_other() {
-    let (program, [a, b]) = (compile("sdk", &["-ldl"]), ["a: b", "c"].map(|name| message(name, "[1]")));
+    let program = compile("sdk", &["-ldl"]);
+    let [a, b] = ["a: b", "c"].map(|name| message(name, "[1]"));
     let script = format!(
         "'{program}' {a}; echo own >x; mv x libvoidstar.so; LIBRARY=./libvoidstar.so '{program}' {b}"
     );
@@ -25,8 +26,8 @@ fn a_dynamic_program_gets_the_library_of_the_host_in_place_of_any_other() {
 
 #[test]
 fn a_static_program_sees_no_library_and_cannot_spoil_the_file() {
-    let (program, [a, b]) =
-        (compile("sdk", &["-static", "-ldl"]), ["a", "b"].map(|name| message(name, "null")));
+    let program = compile("sdk", &["-static", "-ldl"]);
+    let [a, b] = ["a", "b"].map(|name| message(name, "null"));
     let run = run(&format!("'{program}' {a}; '{program}' {b}"), 1);
     assert_eq!(assertions(&run), ["false a|at a.c:4 in f", "false b|at a.c:4 in f"]);
     assert_eq!(run.log.iter().filter(|line| *line == "file").count(), 2);

@@ -185,9 +185,10 @@ impl Host {
         }
     }
 
-    /// As when the simulator is killed.
+    /// Closes the host's pipes, as happens when the simulator is killed.
     pub(crate) fn close_pipes(&mut self) {
-        (self.process.stdin, self.outputs) = (None, None);
+        self.process.stdin = None;
+        self.outputs = None;
     }
 
     pub(crate) fn finish(mut self) -> Run {

@@ -51,7 +51,8 @@ fn a_program_computes_the_same_with_breakpoints() {
     assert_eq!(cases.len(), 8);
     for case in cases {
         let command = format!("exec '{program}' {case}");
-        let (expected, runs) = (run(&command, 1).log, [1, 2, 3].map(|seed| stalled(&command, seed)));
+        let expected = run(&command, 1).log;
+        let runs = [1, 2, 3].map(|seed| stalled(&command, seed));
         assert!(20 <= expected.len() && runs.iter().any(|run| !run.notes.is_empty()), "{case}: {runs:?}");
         // Only protection keys can hide a breakpoint from a load. Without them, the program must still end.
         let is_same = |run: &Run| match has_keys || case != "reads_its_code" {

@@ -28,7 +28,8 @@ impl Client {
 
     /// The reply without its token, or the error that has ended the host.
     fn ask(&mut self, command: Value) -> Value {
-        let (request, token) = (self.request(command), self.last_token);
+        let request = self.request(command);
+        let token = self.last_token;
         self.host.send_and_await(request, |run| run.replies.iter().any(|reply| reply["token"] == token));
         let Some(mut reply) = self.host.run.replies.pop() else { return self.host.run.last["error"].take() };
         assert_eq!(reply.as_object_mut().and_then(|reply| reply.remove("token")), Some(token.into()));
