@@ -94,7 +94,7 @@ impl<'a> Comparison<'a> {
     /// The usual writes that a request has not made with one of these outcomes, unless it has compensated for them. `None` if no
     /// request of the same kind has succeeded with the writes of this one.
     fn missing(&self, position: usize, kind: Kind<'a>, outcomes: &[Outcome]) -> Option<Tally<'a>> {
-        let usual = self.usual_writes(kind).tallies;
+        let usual = self.expected_writes(position, kind);
         if self.compensates(position, &usual) {
             return Some(Tally::new());
         }

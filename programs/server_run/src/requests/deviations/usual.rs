@@ -2,7 +2,7 @@
 
 use super::harmless::HarmlessWrites;
 use super::{Tally, WriteName, has_succeeded, name_of, tally_of};
-use crate::requests::protocols::plain_text::Answer;
+use crate::requests::protocols::plain_text::{Action, Answer};
 use crate::requests::protocols::{Nature, Outcome};
 use crate::requests::{End, Request, Requests, Write};
 use std::collections::{BTreeMap, BTreeSet};
@@ -38,6 +38,8 @@ pub(super) struct Comparison<'a> {
     examples: BTreeMap<Kind<'a>, Vec<usize>>,
     /// The different sets of writes that those examples have made.
     successes: BTreeMap<Kind<'a>, BTreeSet<Tally<'a>>>,
+    /// The same for the examples whose body names an operation: by service and route, and then by that operation.
+    successes_of_operations: BTreeMap<(&'a str, &'a str), BTreeMap<&'a str, BTreeSet<Tally<'a>>>>,
     /// For each service, the writes that it makes for any request.
     bookkeeping: BTreeSet<(&'a str, WriteName<'a>)>,
     /// The kinds of requests that only ask for something, although their method may write.
@@ -53,6 +55,7 @@ impl<'a> Comparison<'a> {
             background: Vec::new(),
             examples: BTreeMap::new(),
             successes: BTreeMap::new(),
+            successes_of_operations: BTreeMap::new(),
             bookkeeping: BTreeSet::new(),
             queries: BTreeSet::new(),
         };
@@ -109,16 +112,26 @@ impl<'a> Comparison<'a> {
     }
 
     fn learn_usual_writes(&mut self) {
-        let is_usual = |write: &&Write| match self.outcome_of(write) {
+        self.successes.clear();
+        self.successes_of_operations.clear();
+        let observed = self.observed;
+        for (kind @ (service, _), positions) in &self.examples {
+            for position in positions {
+                let tally = tally_of(self.writes_of(*position).filter(|write| self.is_usual(write)));
+                if let Some(Action { route, operation }) = &observed.requests[*position].action {
+                    let of_route = self.successes_of_operations.entry((service, route)).or_default();
+                    of_route.entry(operation).or_default().insert(tally.clone());
+                }
+                self.successes.entry(*kind).or_default().insert(tally);
+            }
+        }
+    }
+
+    fn is_usual(&self, write: &Write) -> bool {
+        match self.outcome_of(write) {
             Outcome::Possible => !write.change.needs_proof,
             outcome => outcome == Outcome::Done,
-        };
-        let tally = |position: &usize| tally_of(self.writes_of(*position).filter(is_usual));
-        self.successes = self
-            .examples
-            .iter()
-            .map(|(kind, positions)| (*kind, positions.iter().map(tally).collect()))
-            .collect();
+        }
     }
 
     /// Finds the kinds of requests that a service treats as reads: it stores something for other requests, but only returns a result
@@ -252,6 +265,21 @@ impl<'a> Comparison<'a> {
     /// The successful requests of a kind.
     pub(super) fn examples_of(&self, kind: Kind<'a>) -> &[usize] {
         self.examples.get(&kind).map_or(&[], Vec::as_slice)
+    }
+
+    /// The sets of writes with which a request is compared. If its body names an operation, they are those of that operation.
+    pub(super) fn expected_writes(&self, position: usize, kind @ (service, _): Kind<'a>) -> Vec<&Tally<'a>> {
+        let observed = self.observed;
+        if let Some(Action { route, operation }) = &observed.requests[position].action
+            && let Some(of_route) = self.successes_of_operations.get(&(service, route.as_str()))
+        {
+            // If several operations all write the same, their names are only data, so a new one should write that too.
+            let of_others = BTreeSet::from_iter(of_route.values());
+            let is_data = 1 < of_route.len() && of_others.len() == 1;
+            let of_all = of_others.first().copied().filter(|_| is_data);
+            return of_route.get(operation.as_str()).or(of_all).into_iter().flatten().collect();
+        }
+        self.usual_writes(kind).tallies
     }
 
     /// The name of a kind of request, and what it writes when it succeeds.

@@ -20,11 +20,20 @@ struct Operation {
     is_query: bool,
 }
 
+/// The route of a request, such as `POST /accounts`, and the operation that its body names.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Action {
+    pub(crate) route: String,
+    pub(crate) operation: String,
+}
+
 /// What the beginning of a request says about it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct RequestText {
     /// Such as `POST /orders/#/items` or `POST /rpc charge`.
     pub(crate) kind: String,
+    /// Only for an HTTP request whose body names an operation.
+    pub(crate) action: Option<Action>,
     pub(crate) is_http: bool,
     /// `None` unless it is an HTTP request that may change something.
     pub(crate) change: Option<Change>,
@@ -66,21 +75,30 @@ pub(crate) fn read_request(data: &[u8]) -> Option<RequestText> {
     let is_http = METHODS.contains(&method) && target.contains('/');
     if !is_http {
         let kind = operation(&text).map_or_else(|| leading_name(line).to_owned(), |operation| operation.name);
-        return Some(RequestText { kind, is_http: false, change: None, content: text.into_owned() });
+        return Some(RequestText {
+            kind,
+            action: None,
+            is_http: false,
+            change: None,
+            content: text.into_owned(),
+        });
     }
     let body = body_of(&text);
     let path = path_pattern(target);
-    let (kind, is_query) = match operation(body) {
+    let route = format!("{method} {path}");
+    let operation = operation(body);
+    let (kind, is_query) = match &operation {
         Some(Operation { name, is_query }) if serves_many_operations(&path, body) => {
-            (format!("{method} {path} {name}"), is_query)
+            (format!("{route} {name}"), *is_query)
         }
-        _ => (format!("{method} {path}"), false),
+        _ => (route.clone(), false),
     };
     let is_read = is_query || matches!(method, "GET" | "HEAD" | "OPTIONS");
     let change =
         Change { label: kind.clone(), nature: Nature::Call, size: Some(body.len()), ..Change::default() };
     Some(RequestText {
         kind,
+        action: operation.map(|operation| Action { route, operation: operation.name }),
         is_http: true,
         change: (!is_read).then_some(change),
         content: format!("{line}{body}"),
@@ -115,7 +133,7 @@ fn has_error(body: &str) -> bool {
     ["error", "errors"].iter().filter_map(|key| json_value(body, key)).any(|value| !is_empty(value))
 }
 
-/// Whether one path serves many operations. Elsewhere, a key such as `method` is data, as in a payment by card.
+/// Whether a request is better known by its operation. Elsewhere, a key such as `method` is often data, as in a payment by card.
 fn serves_many_operations(path: &str, body: &str) -> bool {
     let is_collection = path.ends_with('s');
     !path.contains('#') && (!is_collection || json_value(body, "jsonrpc").is_some())

@@ -157,7 +157,8 @@ fn is_write(name: &str) -> bool {
 
 /// A script only reads if it spells out each command that it calls, and none of them writes.
 fn may_write(script: &str) -> bool {
-    let mut called_names = script.split("call").skip(1).map(|call| {
+    let with_plain_calls = script.replace(".pcall", ".call");
+    let mut called_names = with_plain_calls.split(".call").skip(1).map(|call| {
         let name = call.trim_start().strip_prefix('(')?.trim_start().strip_prefix(['"', '\''])?;
         name.split(['"', '\'']).next()
     });

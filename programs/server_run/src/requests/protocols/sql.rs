@@ -179,7 +179,10 @@ fn change(tokens: &[String]) -> Option<Change> {
         "INSERT" | "MERGE" if has_keyword(1, "into") => {
             let table = name_at(2)?;
             // The reply counts the new rows, unless the statement may update rows instead.
-            let nature = if find(tokens, "update").is_some() { nature_of_update } else { Nature::Cumulative };
+            let may_update = tokens
+                .array_windows()
+                .any(|[before, word]| is_among(before, "DO THEN") && is_among(word, "UPDATE"));
+            let nature = if may_update { nature_of_update } else { Nature::Cumulative };
             (format!("{verb} INTO {table}"), table, nature)
         }
         "DELETE" if has_keyword(1, "from") => {

@@ -166,6 +166,9 @@ fn a_statement_accumulates_if_it_adds_rows_or_builds_on_the_old_value() {
         ("UPDATE a SET at = now(), attempts = 1 + a.attempts WHERE id = 1", true),
         ("UPDATE a SET n = m - 1 WHERE n = 2 RETURNING n", false),
         ("INSERT INTO a VALUES (1) ON CONFLICT DO NOTHING", true),
+        ("INSERT INTO a (\"update\") VALUES (1)", true),
+        ("INSERT INTO a SELECT * FROM b FOR UPDATE", true),
+        ("MERGE INTO a USING b ON a.k = b.k WHEN MATCHED THEN UPDATE SET n = 1", false),
         ("INSERT INTO a VALUES (1) ON CONFLICT (k) DO UPDATE SET n = excluded.n + 1", false),
     ] {
         let SqlKind::Writes(writes) = statements(sql).remove(0).kind else { panic!("{sql} writes") };
@@ -214,7 +217,9 @@ fn a_reply_of_redis_means_what_its_command_makes_it_mean() {
     for (words, reply, expected) in [
         ("EVAL redis.call('hset',KEYS[1],1,1) 1 a", "$-1", Some(("EVAL a", Done))),
         ("EVAL redis.call(ARGV[1],KEYS[1]) 1 a incr", "$-1", Some(("EVAL a", Done))),
+        ("EVAL redis.pcall('del',KEYS[1]) 1 a", "$-1", Some(("EVAL a", Done))),
         ("EVAL redis.call('get',KEYS[1]) 1 a", "$-1", None),
+        ("EVAL calls=redis.call('get','recall') 1 a", "$-1", None),
         ("EVALSHA 00 1 a", "-NOSCRIPT No matching script.", Some(("EVAL a", Refused))),
         (
             "EVALSHA 00 1 a",

@@ -59,9 +59,11 @@ impl Application {
         self.step(node, HostEvent::Received { stream: link as u64, data: Vec::new() });
     }
 
+    /// A line break in `request` is followed by its body.
     fn begin(&mut self, request: &str) -> usize {
         self.requests.end_step();
-        let link = self.send([TESTS, API], &format!("{request} HTTP/1.1\r\n\r\n"));
+        let (line, body) = request.split_once('\n').unwrap_or((request, ""));
+        let link = self.send([TESTS, API], &format!("{line} HTTP/1.1\r\n\r\n{body}"));
         self.receive(API, link);
         link
     }
@@ -186,6 +188,24 @@ fn a_failed_request_is_half_done_only_if_one_write_is_certainly_made_and_another
             (&[insert, "!DECR stock", "DEL order:1"], None),
         ],
     );
+}
+
+#[test]
+fn a_request_is_compared_with_its_own_operation_whatever_its_path_is_called() {
+    let [credit, debit] = ["HSET to a 1", "HSET from a 1"];
+    for path in ["/account", "/accounts"] {
+        let request = |action: &str| format!("POST {path}\n{{\"action\": \"{action}\"}}");
+        let count_deviations = |first_writes: &[&str], failing_action: &str| {
+            let mut application = Application::default();
+            application.handle(&request("first"), first_writes, 200);
+            application.handle(&request("second"), &[credit, debit], 200);
+            application.handle(&request(failing_action), &[credit], 500).verdict().len()
+        };
+        assert_eq!(count_deviations(&[credit], "second"), 1, "{path}");
+        assert_eq!(count_deviations(&[credit], "first"), 0, "{path}");
+        assert_eq!(count_deviations(&[credit], "new"), 0, "{path}");
+        assert_eq!(count_deviations(&[credit, debit], "new"), 1, "{path}");
+    }
 }
 
 #[test]
