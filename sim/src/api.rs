@@ -241,10 +241,7 @@ pub mod report {
     //! The verdict and the counts of a run.
 
     pub use seaworthy_engine::engine::report::{
-        Cutoff, FoundViolation, MessageCounts, Missed, OperationCounts, RunReport, RunStatistics, Verdict,
+        Cutoff, FoundViolation, MessageCounts, Missed, OperationCounts, RunReport, RunStatistics as Reached,
+        Verdict,
     };
-
-    /// Another name for [`RunStatistics`], which users' code may import.
-    #[doc(hidden)]
-    pub type Reached = RunStatistics;
 }
