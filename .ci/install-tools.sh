@@ -26,6 +26,7 @@ for step in "${named[@]}"; do
     inspection) package_of+=([tshark]=tshark) ;;
     images) package_of+=([umoci]=umoci [skopeo]=skopeo [zstd]=zstd) ;;
     engine | in_container) package_of+=([podman]=podman [runc]=runc) ;;
+    renamed_applications) package_of+=([curl]=curl [sqlite3]=sqlite3 [/usr/lib/postgresql/15/bin/postgres]=postgresql-15) ;;
     injected_bugs) package_of+=([valgrind]=valgrind) ;;
     browser | crash_test) command -v google-chrome >/dev/null || package_of+=([chromium]=chromium) ;;
     esac
@@ -35,6 +36,9 @@ for program in "${!package_of[@]}"; do
     type -P "$program" >/dev/null || missing+=("${package_of[$program]}")
 done
 /usr/bin/python3 -c 'import redis' 2>/dev/null || missing+=(python3-redis)
+if is_in renamed_applications "${named[@]}"; then
+    /usr/bin/python3 -c 'import psycopg2' 2>/dev/null || missing+=(python3-psycopg2)
+fi
 # A host of Linux programs has only the folders of the system on its path.
 [[ -x /usr/bin/python3 ]] || missing+=(python3)
 if ((${#missing[@]} > 0)); then
