@@ -334,6 +334,21 @@ fn values_that_the_compose_file_does_not_show_stay_out_of_the_system_file() {
 }
 
 #[test]
+fn the_output_of_compose_leaves_no_value_of_a_command_or_a_config_in_the_system_file() {
+    require!(bash);
+    let directory = TestDirectory::new();
+    let service = json!({
+        "image": "a", "command": ["serve", "--password", "hidden"], "configs": [{"source": "settings"}],
+        "healthcheck": {"test": ["CMD-SHELL", "ask -phidden"]},
+    });
+    let project = json!({"name": "shop", "services": {"a": service}, "configs": {"settings": {"content": "key = hidden"}}});
+    fs::write(directory.path("c.json"), project.to_string()).unwrap();
+    directory.shell("seaworthy new --compose - <c.json").expect(0, "");
+    let text = fs::read_to_string(directory.path("seaworthy.toml")).unwrap();
+    assert!(!text.contains("hidden") && text.contains(r#"["serve", "--password", "{{secret:"#), "{text}");
+}
+
+#[test]
 fn the_system_file_of_a_private_or_piped_project_is_private() {
     require!(linux_host);
     let directory = TestDirectory::new();

@@ -5,7 +5,7 @@
 //! separate, private file.
 
 use super::model::{Project, Service};
-use super::source::{HOLE, Source, filled_holes};
+use super::source::{HOLE, Source, filled_holes, presumed_templates};
 use super::toml_text::{key, quoted};
 use seaworthy_search::files::{self, Readers};
 use serde_json::{Value, json};
@@ -49,11 +49,9 @@ impl Secrets {
             let declared = project.resources.get_mut(kind).and_then(|all| all.as_object_mut());
             for (name, keys) in declared.into_iter().flatten() {
                 if let Some(Value::String(content)) = keys.get_mut("content") {
-                    let template = match source {
-                        _ if kind == "secrets" => None,
-                        Some(source) => source.template(&source.model[kind][name]["content"]),
-                        None => Some(content.clone()),
-                    };
+                    let template = source
+                        .filter(|_| kind == "configs")
+                        .and_then(|source| source.template(&source.model[kind][name]["content"]));
                     *content = secrets.with_references(name, content, template.as_deref());
                 }
             }
@@ -110,8 +108,8 @@ impl Secrets {
             }
         }
         for (arguments, written) in commands {
-            let templates =
-                source.map_or_else(|| Some(arguments.to_vec()), |source| source.arguments(written));
+            let templates = source
+                .map_or_else(|| Some(presumed_templates(arguments)), |source| source.arguments(written));
             let templates = aligned(templates.unwrap_or_default(), arguments.len());
             for (argument, template) in arguments.iter_mut().zip(templates) {
                 *argument = self.with_references(&format!("{name}.argument"), argument, template.as_deref());

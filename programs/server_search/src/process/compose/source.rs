@@ -102,6 +102,34 @@ fn split_after_name(text: &str) -> (&str, &str) {
     text.split_at(text.find(ends_name).unwrap_or(text.len()))
 }
 
+/// The templates of a command whose source is unknown. Any part of it may have been filled in, so they keep only the
+/// names of the program, of options and of settings.
+pub(super) fn presumed_templates(arguments: &[String]) -> Vec<String> {
+    let template = |(position, argument): (usize, &String)| {
+        let name = leading_name(argument, position == 0);
+        if name == argument { argument.clone() } else { format!("{name}{HOLE}") }
+    };
+    arguments.iter().enumerate().map(template).collect()
+}
+
+/// The beginning of an argument that names something, together with the sign that separates it from the rest.
+fn leading_name(argument: &str, is_program: bool) -> &str {
+    let is_long_option = argument.starts_with("--");
+    // A value may follow a short option directly, as in `-psecret`.
+    if argument.starts_with('-') && !is_long_option {
+        return &argument[..argument.ceil_char_boundary(argument.len().min("-p".len()))];
+    }
+    let rest = argument.trim_start_matches(|it: char| it.is_alphabetic() || "-_./".contains(it));
+    let name_length = argument.len() - rest.len();
+    match rest.as_bytes() {
+        [] if is_program || is_long_option => argument,
+        [b' ', ..] if is_program => &argument[..=name_length],
+        // A value in Base64 may end with equals signs.
+        [b'=', next, ..] if *next != b'=' => &argument[..=name_length],
+        _ => "",
+    }
+}
+
 /// The parts of `text` that stand in the holes of `template`, or `None` if the rest of the text doesn't match.
 pub(super) fn filled_holes<'a>(template: &str, text: &'a str) -> Option<Vec<&'a str>> {
     let mut literals = template.split(HOLE);
@@ -121,6 +149,22 @@ pub(super) fn filled_holes<'a>(template: &str, text: &'a str) -> Option<Vec<&'a 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn without_a_source_only_the_names_in_a_command_stay() {
+        for (arguments, expected) in [
+            (&["redis-server", "--requirepass", "word", "", "-x"][..], "redis-server|--requirepass|#||-x"),
+            (
+                &["/bin/ask", "-pword", "--key=word", "port=5", "word==", "-é1"],
+                "/bin/ask|-p#|--key=#|port=#|#|-é#",
+            ),
+            (&["curl -u me:word db", "echo word"], "curl #|#"),
+            (&["db://me:word@db"], "#"),
+        ] {
+            let arguments = Vec::from_iter(arguments.iter().map(|argument| argument.to_string()));
+            assert_eq!(presumed_templates(&arguments).join("|").replace(HOLE, "#"), expected);
+        }
+    }
 
     #[test]
     fn only_a_variable_with_a_value_leaves_a_hole() {
