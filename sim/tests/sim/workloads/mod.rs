@@ -117,12 +117,16 @@ fn the_default_sweep_finds_each_mistake_by_its_own_rule() {
 
 #[test]
 fn a_correct_server_passes() {
-    let strict = Workload::transactions;
-    let queue = Workload::queue;
-    let seeds = 0..short_or_full(plain_or_gate(1, 4), 20);
-    let all = [Workload::register(), Workload::counter(), strict(), log(), queue().redelivers()];
+    let all = [
+        Workload::register(),
+        Workload::counter(),
+        Workload::transactions(),
+        log(),
+        Workload::queue().redelivers(),
+    ];
     let design = all.into_iter().fold(ServerDesign::new(), ServerDesign::workload);
-    sweep(design, "", || Sweep::generator("servers")).seeds(0..5 * seeds.end).assert_holds();
+    // Each run has one workload, and the verdict is `UNCHECKED` unless each gets a run.
+    sweep(design, "", || Sweep::generator("servers")).seeds(0..short_or_full(20, 100)).assert_holds();
 }
 
 #[test]
