@@ -43,7 +43,7 @@ const LINES: &[Section] = &[
     section("`failures`", &["programs/process/src/any_system/exit.rs::FailureJson"]),
     section("`host`", &["programs/wire/src/host.rs::HostStart"]).without(&["absent", "settings"]),
     section("Files", &["programs/wire/src/host.rs::StoredFile"]),
-    // A process reports most of these in other fields of its output, and the last two are for the host of a system file.
+    // A process reports most of these in other fields of its output, and the last three are for the host of a system file.
     section("Calls", &["programs/wire/src/host.rs::Call"]).without(&[
         "print",
         "fingerprint",
@@ -54,6 +54,7 @@ const LINES: &[Section] = &[
         "report",
         "sdk",
         "test",
+        "text_in_other_file",
     ]),
     section("Events", &["programs/wire/src/host.rs::HostEvent"]).without(&[
         "test",
