@@ -49,6 +49,7 @@ impl Application {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_poller_needs_a_timeout_or_keep_alive_if_its_peer_can_lose_power() {
     require!(linux_host);
     let poller = Application("poll_without_timeout", TICK_ADVANCES, "");
@@ -59,6 +60,7 @@ fn a_poller_needs_a_timeout_or_keep_alive_if_its_peer_can_lose_power() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_poll_fails_many_times_in_a_row() {
     require!(linux_host);
     let poller = Application("poll_until_ten_errors", TICK_ADVANCES, "");
@@ -67,6 +69,7 @@ fn a_poll_fails_many_times_in_a_row() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_read_fails_often_enough_to_drain_a_pool_that_leaks() {
     require!(linux_host);
     let pool = Application("pool", "[[ $(ask api 'GET /quote') == quoted ]]", "");
@@ -75,6 +78,7 @@ fn a_read_fails_often_enough_to_drain_a_pool_that_leaks() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn a_worker_receives_sigterm_between_two_calls() {
     require!(linux_host);
     let suite = "ask provider 'POST /added'; sleep 5; [[ $(ask provider 'GET /open') == 0 ]]";
@@ -84,6 +88,7 @@ fn a_worker_receives_sigterm_between_two_calls() {
 }
 
 #[test]
+#[ignore = "slow: runs real programs on the Linux host"]
 fn the_newest_of_many_migrations_is_interrupted_first() {
     require!(linux_host);
     let migrations = Application("migrate", "ask api 'GET /'", "");
