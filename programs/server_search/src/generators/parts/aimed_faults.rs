@@ -9,9 +9,10 @@ use seaworthy_engine::scenarios::model::{Action, ExchangeFault, FileFault};
 use seaworthy_search::generators::language::draw::whole_micros;
 use seaworthy_shared_types::TestKind;
 
-/// The time from the end of a driver's work to a power loss. It is shorter than the interval of stores that sync on a
-/// timer.
-const BEFORE_POWER_LOSS: Span = Span::millis(50);
+/// A driver may take longer than in the survey, so a power loss after it waits for one in this many parts of its length.
+/// Any longer wait only gives a store that syncs on a timer the chance to do so.
+const POWER_LOSS_MARGIN_PARTS: u64 = 4;
+const POWER_LOSS_MARGIN_MAX: Span = Span::millis(50);
 
 /// A fault that is timed to a driver's work.
 #[derive(Clone, Debug)]
@@ -169,7 +170,7 @@ impl ScenarioBuilder<'_> {
                 self.begin_for(&STOP, &nodes, downtime);
             }
             AimedFault::PowerLossAfterwards => {
-                self.wait(length + BEFORE_POWER_LOSS);
+                self.wait(length + whole_micros(length / POWER_LOSS_MARGIN_PARTS).min(POWER_LOSS_MARGIN_MAX));
                 self.begin_for(&POWER_LOSS, &self.nodes_for(&POWER_LOSS), downtime);
             }
         }
