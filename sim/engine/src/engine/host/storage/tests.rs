@@ -110,8 +110,8 @@ fn a_crash_leaves_a_prefix_with_all_reported_writes() {
             }
             node.disk.begin_sync();
             let lost = node.disk.crash(&mut random, STREAM);
-            losses = losses + u32::from(lost.writes);
-            torn = torn + u32::from(lost.torn);
+            losses += u32::from(lost.writes);
+            torn += u32::from(lost.torn);
             node.recover().expect("a node starts after crashes");
         }
     }
