@@ -120,7 +120,7 @@ impl OpenLine {
     }
 }
 
-/// Whether the bytes are more than white space, and contain no control characters besides those of a terminal's output.
+/// Whether the bytes look like text. They must not be blank, and may contain only the control characters that terminals use.
 fn is_text(bytes: &[u8]) -> bool {
     !bytes.trim_ascii().is_empty() && bytes.iter().all(|byte| b' ' <= *byte || b"\t\n\r\x1b".contains(byte))
 }

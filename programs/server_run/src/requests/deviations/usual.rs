@@ -267,7 +267,7 @@ impl<'a> Comparison<'a> {
         self.examples.get(&kind).map_or(&[], Vec::as_slice)
     }
 
-    /// The sets of writes with which a request is compared. If its body names an operation, they are those of that operation.
+    /// Returns what successful requests like this one have written. If its body names an operation, only that operation counts.
     pub(super) fn expected_writes(&self, position: usize, kind @ (service, _): Kind<'a>) -> Vec<&Tally<'a>> {
         let observed = self.observed;
         if let Some(Action { route, operation }) = &observed.requests[position].action

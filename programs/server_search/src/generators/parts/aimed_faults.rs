@@ -9,8 +9,8 @@ use seaworthy_engine::scenarios::model::{Action, ExchangeFault, FileFault};
 use seaworthy_search::generators::language::draw::whole_micros;
 use seaworthy_shared_types::TestKind;
 
-/// A driver may take longer than in the survey, so a power loss after it waits for one in this many parts of its length.
-/// Any longer wait only gives a store that syncs on a timer the chance to do so.
+/// A driver may take longer than in the survey, so the power loss waits an extra quarter of its length, up to a limit.
+/// A longer wait would let a store that syncs on a timer save its writes first.
 const POWER_LOSS_MARGIN_PARTS: u64 = 4;
 const POWER_LOSS_MARGIN_MAX: Span = Span::millis(50);
 
