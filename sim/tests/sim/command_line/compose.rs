@@ -78,7 +78,7 @@ fn the_json_may_have_a_byte_order_mark_or_utf_16() {
         fs::write(directory.path("c.json"), bytes).unwrap();
         directory.run("new --compose c.json -").expect(0, "café").stdout
     };
-    let text = json!({"name": "shop", "services": {"a": {"image": "a", "command": ["café"]}}}).to_string();
+    let text = json!({"name": "shop", "services": {"a": {"image": "a", "entrypoint": ["café"]}}}).to_string();
     let clean = converted(text.as_bytes());
     let marked = format!("\u{feff}{text}\r\n");
     assert_eq!(converted(marked.as_bytes()), clean);
@@ -120,7 +120,7 @@ fn a_service_or_a_copy_of_one_can_be_the_suite() {
     require!(bash);
     let directory = TestDirectory::new();
     let web = json!({
-        "image": "shop", "command": ["serve"], "restart": "always", "scale": 2, "hostname": "shop", "environment": {"A": "b"},
+        "image": "shop", "command": ["--all"], "restart": "always", "scale": 2, "hostname": "shop", "environment": {"A": "b"},
         "healthcheck": {"test": ["CMD", "ask"]},
     });
     fs::write(directory.path("c.json"), json!({"name": "shop", "services": {"web": web}}).to_string())
@@ -129,7 +129,7 @@ fn a_service_or_a_copy_of_one_can_be_the_suite() {
         |option: &str| directory.shell(&format!("seaworthy new --compose c.json --suite '{option}' -"));
     let start = "count = 1\nimage = \"shop:latest\"\nsuite = true\n";
     for (option, role) in [
-        ("web", format!("name = \"web\"\n{start}command = [\"serve\"]\nhostname = \"shop\"\nvariables.A")),
+        ("web", format!("name = \"web\"\n{start}command = [\"--all\"]\nhostname = \"shop\"\nvariables.A")),
         ("web=A=c pytest -x", format!("name = \"suite\"\n{start}start = \"A=c pytest -x\"\nvariables.A")),
     ] {
         let file = with(option).expect(0, "").stdout;
@@ -338,14 +338,14 @@ fn the_output_of_compose_leaves_no_value_of_a_command_or_a_config_in_the_system_
     require!(bash);
     let directory = TestDirectory::new();
     let service = json!({
-        "image": "a", "command": ["serve", "--password", "hidden"], "configs": [{"source": "settings"}],
+        "image": "a", "command": ["hidden", "--password", "hidden"], "configs": [{"source": "settings"}],
         "healthcheck": {"test": ["CMD-SHELL", "ask -phidden"]},
     });
     let project = json!({"name": "shop", "services": {"a": service}, "configs": {"settings": {"content": "key = hidden"}}});
     fs::write(directory.path("c.json"), project.to_string()).unwrap();
     directory.shell("seaworthy new --compose - <c.json").expect(0, "");
     let text = fs::read_to_string(directory.path("seaworthy.toml")).unwrap();
-    assert!(!text.contains("hidden") && text.contains(r#"["serve", "--password", "{{secret:"#), "{text}");
+    assert!(!text.contains("hidden") && text.contains(r#""--password", "{{secret:"#), "{text}");
 }
 
 #[test]
@@ -360,6 +360,19 @@ fn the_system_file_of_a_private_or_piped_project_is_private() {
     let script = "umask 022; cat c.json | seaworthy new --compose - piped.toml >&2; chmod 600 c.json
                   seaworthy new --compose c.json private.toml >&2; stat -c %a piped.toml private.toml";
     assert_eq!(directory.shell(script).stdout, "600\n600\n");
+}
+
+#[test]
+fn postgresql_is_recognized_by_a_command_that_moves_to_the_secrets() {
+    require!(unix);
+    for (setting, has_check) in [("fsync=on", true), ("port=5433", false)] {
+        let directory = TestDirectory::new();
+        let service =
+            json!({"image": "vectors", "restart": "always", "command": ["postgres", "-c", setting]});
+        convert(&directory, json!({"a": service})).expect(0, "because PostgreSQL cannot start");
+        let file = fs::read_to_string(directory.path("seaworthy.toml")).unwrap();
+        assert_eq!(file.contains("pg_isready"), has_check, "{file}");
+    }
 }
 
 #[test]

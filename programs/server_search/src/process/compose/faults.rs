@@ -1,9 +1,8 @@
 //! Chooses the `unsupported_faults` of a converted application, so that it starts with only the faults that its compose
 //! file claims to survive.
 
-use super::model::Service;
+use super::model::{Postgresql, Service};
 use super::mounts::has_writable_mount;
-use super::postgresql;
 use super::remarks::Remarks;
 use seaworthy_shared_types::RestartPolicy;
 use std::collections::BTreeSet;
@@ -39,14 +38,15 @@ pub(super) fn of_role(name: &str, service: &Service, remarks: &mut Remarks) -> B
         // It writes only caches, such as compiled code, and runtimes do not sync those.
         faults.insert("lost_writes");
     }
-    if postgresql::is_server(service) && !faults.contains("kill") {
+    let is_postgresql = matches!(service.postgresql, Postgresql::PlainServer | Postgresql::OtherServer);
+    if is_postgresql && !faults.contains("kill") {
         // Every sweep would find this weakness of the database before the bugs of the application.
         remarks.note(
             name,
             "kills are not timed to its file operations, because PostgreSQL cannot start with an empty lock file",
         );
         faults.extend(["kill_at", "interrupt_start"]);
-    } else if postgresql::may_be_server(service) {
+    } else if service.postgresql == Postgresql::Perhaps {
         remarks.note(
             name,
             "not treated as PostgreSQL; if it is that database, give it a `healthcheck` with `pg_isready`",

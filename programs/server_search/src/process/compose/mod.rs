@@ -54,6 +54,9 @@ pub fn convert(arguments: &Conversion<'_>, warn: &dyn Fn(&str)) -> Result<Conver
     }
     let path = arguments.file;
     let mut project = reading::read(arguments.compose, warn)?;
+    for service in project.services.values_mut() {
+        service.postgresql = postgresql::recognize(service);
+    }
     let secrets = RefCell::new(Secrets::extract(&mut project));
     let secrets_file = secrets::file_for(path);
     let suite = match arguments.suite {

@@ -58,8 +58,23 @@ pub(super) struct Service {
     /// The values that Compose has filled into the service's names and paths.
     #[serde(skip)]
     pub(super) filled_in: Vec<String>,
+    /// It is recognized before the secrets are moved out of the service's commands.
+    #[serde(skip)]
+    pub(super) postgresql: Postgresql,
     #[serde(flatten)]
     pub(super) other: BTreeMap<String, Value>,
+}
+
+/// Whether a service is a PostgreSQL server.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(super) enum Postgresql {
+    #[default]
+    No,
+    /// It could be either a server or one of its clients.
+    Perhaps,
+    /// A server on the default port, so that the usual health check works. The official image has none of its own.
+    PlainServer,
+    OtherServer,
 }
 
 #[derive(Clone, Default, Deserialize)]

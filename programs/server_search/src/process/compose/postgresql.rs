@@ -1,6 +1,6 @@
 //! Recognizes a PostgreSQL server. Many images are built on the official one, so its configuration says more than its name.
 
-use super::model::Service;
+use super::model::{Postgresql, Service};
 use std::path::Path;
 
 /// The official entrypoint refuses to create a database without one of these. Clients often get them too.
@@ -10,7 +10,14 @@ const ACCESS_VARIABLES: [&str; 3] =
 /// Where the official image keeps its data, and where its entrypoint looks for scripts.
 const FOLDERS: [&str; 2] = ["/var/lib/postgresql", "/docker-entrypoint-initdb.d"];
 
-pub(super) fn is_server(service: &Service) -> bool {
+pub(super) fn recognize(service: &Service) -> Postgresql {
+    if !is_server(service) {
+        return if is_set_up_like_server(service) { Postgresql::Perhaps } else { Postgresql::No };
+    }
+    if uses_default_port(service) { Postgresql::PlainServer } else { Postgresql::OtherServer }
+}
+
+fn is_server(service: &Service) -> bool {
     let repository =
         service.image.as_ref().and_then(|image| image.rsplit('/').next()?.split([':', '@']).next());
     let program = service.command.iter().flatten().next();
@@ -25,11 +32,6 @@ pub(super) fn is_server(service: &Service) -> bool {
         || is_set_up_like_server(service) && (has_data || check == Some("pg_isready"))
 }
 
-/// Whether the service could be either a PostgreSQL server or one of its clients.
-pub(super) fn may_be_server(service: &Service) -> bool {
-    is_set_up_like_server(service) && !is_server(service)
-}
-
 /// Whether the service has the server's variables and depends on nothing. A client, a proxy or a backup job would wait
 /// for the server.
 fn is_set_up_like_server(service: &Service) -> bool {
@@ -37,13 +39,11 @@ fn is_set_up_like_server(service: &Service) -> bool {
         && ACCESS_VARIABLES.iter().any(|name| service.environment.contains_key(*name))
 }
 
-/// Whether the service is a server on the default port, so that the usual health check works. The official image has
-/// none of its own.
-pub(super) fn is_plain_server(service: &Service) -> bool {
+fn uses_default_port(service: &Service) -> bool {
     let words = service.command.as_deref().unwrap_or_default();
     let runs_usual_program = service.entrypoint.is_none()
         && words.first().is_none_or(|first| first == "postgres" || first.starts_with('-'));
     let may_change_port =
         words.iter().any(|word| word.starts_with("-p") || word.contains("port=") || word.contains("config"));
-    is_server(service) && runs_usual_program && !may_change_port
+    runs_usual_program && !may_change_port
 }

@@ -1,10 +1,10 @@
 //! Converts a compose service into a role of the system file.
 
-use super::model::{Condition, Hook, Project, Service};
+use super::model::{Condition, Hook, Postgresql, Project, Service};
 use super::remarks::Remarks;
 use super::suite::Suite;
 use super::toml_text::{Output, key, list, quoted, texts};
-use super::{faults, mounts, postgresql};
+use super::{faults, mounts};
 use seaworthy_engine::base::time::Span;
 use seaworthy_shared_types::RestartPolicy;
 use seaworthy_wire::commands::memory_size;
@@ -177,7 +177,7 @@ fn after(project: &Project, name: &str, remarks: &mut Remarks) -> Option<String>
             let awaited = &project.services[other];
             if milestone == "ready"
                 && awaited.healthcheck.test.is_empty()
-                && !postgresql::is_plain_server(awaited)
+                && awaited.postgresql != Postgresql::PlainServer
             {
                 remarks.note(
                     other,
@@ -205,7 +205,7 @@ fn ready(name: &str, service: &Service, remarks: &mut Remarks) -> Option<Vec<Str
     match &test[..] {
         _ if service.healthcheck.disable => owned(&[]),
         ["NONE", ..] => owned(&[]),
-        [] if postgresql::is_plain_server(service) => owned(&ask_over_tcp()),
+        [] if service.postgresql == Postgresql::PlainServer => owned(&ask_over_tcp()),
         [] => None,
         // If the user's own arguments name a host, that one wins because it comes later.
         ["CMD", "pg_isready", rest @ ..] => owned(&[&ask_over_tcp()[..], rest].concat()),

@@ -5,7 +5,7 @@
 //! separate, private file.
 
 use super::model::{Project, Service};
-use super::source::{HOLE, Source, filled_holes, presumed_templates};
+use super::source::{FirstWord, HOLE, Source, filled_holes, presumed_templates};
 use super::toml_text::{key, quoted};
 use seaworthy_search::files::{self, Readers};
 use serde_json::{Value, json};
@@ -82,13 +82,20 @@ impl Secrets {
         let mut commands = Vec::new();
         for (position, hook) in service.post_start.iter_mut().enumerate() {
             environments.push((&mut hook.environment, &written["post_start"][position]["environment"]));
-            commands.push((&mut hook.command[..], &written["post_start"][position]["command"]));
+            commands.push((
+                &mut hook.command[..],
+                &written["post_start"][position]["command"],
+                FirstWord::Program,
+            ));
         }
+        // Unless the entrypoint is empty, the command may hold only its arguments. The image may have one too.
+        let has_empty_entrypoint = service.entrypoint.as_ref().is_some_and(Vec::is_empty);
+        let first_word = if has_empty_entrypoint { FirstWord::Program } else { FirstWord::Unknown };
         if let Some(entrypoint) = service.entrypoint.as_deref_mut() {
-            commands.push((entrypoint, &written["entrypoint"]));
+            commands.push((entrypoint, &written["entrypoint"], FirstWord::Program));
         }
         if let Some(command) = service.command.as_deref_mut() {
-            commands.push((command, &written["command"]));
+            commands.push((command, &written["command"], first_word));
         }
         // The first word of a health check is CMD or CMD-SHELL, which Compose adds to a string.
         let check = match &written["healthcheck"]["test"] {
@@ -96,7 +103,7 @@ impl Secrets {
             script => json!([script]),
         };
         if let Some(words) = service.healthcheck.test.get_mut(1..) {
-            commands.push((words, &check));
+            commands.push((words, &check, FirstWord::Program));
         }
         for (environment, written) in environments {
             for (variable, value) in environment {
@@ -107,10 +114,12 @@ impl Secrets {
                 }
             }
         }
-        for (arguments, written) in commands {
-            let templates = source
-                .map_or_else(|| Some(presumed_templates(arguments)), |source| source.arguments(written));
-            let templates = aligned(templates.unwrap_or_default(), arguments.len());
+        for (arguments, written, first_word) in commands {
+            let templates = match source {
+                Some(source) => source.arguments(written).unwrap_or_default(),
+                None => presumed_templates(arguments, first_word),
+            };
+            let templates = aligned(templates, arguments.len());
             for (argument, template) in arguments.iter_mut().zip(templates) {
                 *argument = self.with_references(&format!("{name}.argument"), argument, template.as_deref());
             }

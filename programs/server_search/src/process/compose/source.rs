@@ -102,11 +102,19 @@ fn split_after_name(text: &str) -> (&str, &str) {
     text.split_at(text.find(ends_name).unwrap_or(text.len()))
 }
 
+/// What the first word of a command is.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum FirstWord {
+    Program,
+    /// It may be an argument, and so a secret.
+    Unknown,
+}
+
 /// The templates of a command whose source is unknown. Any part of it may have been filled in, so they keep only the
 /// names of the program, of options and of settings.
-pub(super) fn presumed_templates(arguments: &[String]) -> Vec<String> {
+pub(super) fn presumed_templates(arguments: &[String], first_word: FirstWord) -> Vec<String> {
     let template = |(position, argument): (usize, &String)| {
-        let name = leading_name(argument, position == 0);
+        let name = leading_name(argument, position == 0 && first_word == FirstWord::Program);
         if name == argument { argument.clone() } else { format!("{name}{HOLE}") }
     };
     arguments.iter().enumerate().map(template).collect()
@@ -162,8 +170,12 @@ mod tests {
             (&["db://me:word@db"], "#"),
         ] {
             let arguments = Vec::from_iter(arguments.iter().map(|argument| argument.to_string()));
-            assert_eq!(presumed_templates(&arguments).join("|").replace(HOLE, "#"), expected);
+            assert_eq!(
+                presumed_templates(&arguments, FirstWord::Program).join("|").replace(HOLE, "#"),
+                expected
+            );
         }
+        assert_eq!(presumed_templates(&["word".into()], FirstWord::Unknown), [HOLE.to_string()]);
     }
 
     #[test]

@@ -1,6 +1,6 @@
 //! Implements the `--suite` option, which makes an existing service the test suite, or adds a service that runs one.
 
-use super::model::{Healthcheck, Project, Service};
+use super::model::{Healthcheck, Postgresql, Project, Service};
 use seaworthy_engine::base::text::short_text::listed;
 use seaworthy_log_parsers::printable;
 
@@ -38,6 +38,7 @@ pub(super) fn add(project: &mut Project, argument: &str) -> Result<Suite, String
             container_name: None,
             networks: Default::default(),
             post_start: Vec::new(),
+            postgresql: Postgresql::No,
             other: Default::default(),
             ..suite
         };
