@@ -1,6 +1,7 @@
 //! Distinguishes a stuck server from a slow one, by repeating a run that missed its time to recover with a longer time.
 
 use super::ServerRuns;
+use super::cached_controls::cached_controls;
 use super::second_run::Interrupted;
 use seaworthy_engine::base::control_runs::suite_control::{SuiteControls, SuiteCourse};
 use seaworthy_engine::base::declarations::declaration::Declaration;
@@ -40,16 +41,12 @@ impl ServerRuns<'_> {
         if !self.makes_controls || !has_missed_deadline(scenario, &report) {
             return report;
         }
-        // The result is cached under the run's fingerprint and its scenario.
-        let cache_key = (report.fingerprint, scenario.to_string());
-        let known = declaration.known_suite_controls.of(&cache_key).map(|controls| controls.longer_wait);
-        match known.map_or_else(|| self.wait_longer(scenario, random, declaration, &report), Ok) {
-            Ok(longer_wait) => {
-                let report = judge_with_longer_wait(report, &longer_wait);
-                let controls = SuiteControls { without_faults: SuiteCourse::default(), longer_wait };
-                declaration.known_suite_controls.note(cache_key, controls);
-                report
-            }
+        let run_controls = || {
+            let longer_wait = self.wait_longer(scenario, random, declaration, &report)?;
+            Ok(SuiteControls { without_faults: SuiteCourse::default(), longer_wait })
+        };
+        match cached_controls(scenario, declaration, &report, run_controls) {
+            Ok(controls) => judge_with_longer_wait(report, &controls.longer_wait),
             Err(interrupted) => *interrupted,
         }
     }

@@ -13,6 +13,7 @@ mod second_run;
 pub(crate) mod skipped_starts;
 mod standbys;
 mod one_shots;
+mod cached_controls;
 mod longer_waits;
 mod suite_controls;
 mod logs_of_failures;

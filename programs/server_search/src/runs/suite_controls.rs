@@ -1,6 +1,7 @@
 //! Makes the [control runs](seaworthy_engine::base::control_runs::suite_control) for a suite that has failed after the faults.
 
 use super::ServerRuns;
+use super::cached_controls::cached_controls;
 use super::longer_waits::longer_wait;
 use super::second_run::{Interrupted, first_or_second};
 use seaworthy_engine::base::control_runs::suite_control::{SuiteControl, SuiteControls, SuiteCourse};
@@ -67,15 +68,9 @@ impl ServerRuns<'_> {
         if !self.makes_controls || report.violation.is_none() {
             return report;
         }
-        let cache_key = (report.fingerprint, scenario.to_string());
-        let known = declaration.known_suite_controls.of(&cache_key);
         let run_controls = || self.run_suite_controls(scenario, random, declaration, &report, control);
-        match known.map_or_else(run_controls, Ok) {
-            Ok(controls) => {
-                let report = judge_with_controls(report, &controls);
-                declaration.known_suite_controls.note(cache_key, controls);
-                report
-            }
+        match cached_controls(scenario, declaration, &report, run_controls) {
+            Ok(controls) => judge_with_controls(report, &controls),
             Err(interrupted) => *interrupted,
         }
     }
