@@ -22,9 +22,9 @@ pub(crate) use files::FileCall;
 use files::FileUse;
 use link::Link;
 pub(crate) use link::Party;
-use protocols::plain_text::{Action, Answer};
+use protocols::plain_text::Answer;
 pub(crate) use protocols::wording;
-use protocols::{Decoded, Outcome};
+use protocols::{Decoded, Endpoint, Outcome};
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::scenarios::exchange::{Cause, Exchange};
 use seaworthy_shared_types::HostId;
@@ -87,7 +87,7 @@ struct Request {
     exchange: Option<u64>,
     /// Such as `POST /orders`. `None` if it is not text.
     kind: Option<String>,
-    action: Option<Action>,
+    endpoint: Option<Endpoint>,
     is_read: bool,
     /// See [`Turn::is_acknowledged`](link::Turn::is_acknowledged).
     is_acknowledged: bool,
@@ -330,7 +330,7 @@ impl Requests {
                 link: number,
                 exchange,
                 kind: None,
-                action: None,
+                endpoint: None,
                 is_read: false,
                 is_acknowledged: false,
                 content: String::new(),
@@ -348,7 +348,7 @@ impl Requests {
         if let Some(text) = &link.turn.request_text {
             request.content.clone_from(&text.content);
             request.kind = Some(text.kind.clone());
-            request.action.clone_from(&text.action);
+            request.endpoint = Some(text.endpoint.clone());
             request.is_read = text.is_read();
         }
         self.step.follow(Some(Owner { request: position, is_guess: false }));

@@ -67,7 +67,7 @@ impl ExchangeCounts {
         self.unreadable.insert(traffic);
     }
 
-    pub fn note_uncompared(&mut self, (service, kind): (&str, &str)) {
+    pub fn note_uncompared(&mut self, service: &str, kind: &str) {
         insert_within_limit(&mut self.uncompared, format!("`{}` at {service}", printable(kind, LABEL_MAX)));
     }
 

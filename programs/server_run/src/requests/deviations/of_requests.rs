@@ -1,7 +1,7 @@
 //! Compares each request that has met a fault with the successful requests of its kind.
 
 use super::repairs::Repairs;
-use super::usual::{Comparison, Kind, kind_of};
+use super::usual::{Comparison, Kind, mask_segment};
 use super::{
     Deviation, Effect, Failure, Setback, Tally, counts_of, has_same_object, has_succeeded, name_of, tally_of,
 };
@@ -27,7 +27,7 @@ impl<'a> Comparison<'a> {
     ) -> Vec<Deviation> {
         let mut found = Vec::new();
         for (position, request) in self.observed.requests.iter().enumerate() {
-            let Some(kind) = kind_of(request) else {
+            let Some(kind) = self.kind_of(request) else {
                 if !self.tally(position, &[Outcome::Done]).is_empty() {
                     counts.note_unreadable(format!("requests to {}", request.service));
                 }
@@ -43,7 +43,7 @@ impl<'a> Comparison<'a> {
                 found.push(Deviation {
                     host: request.host,
                     service: request.service.to_string(),
-                    work: self.usual_writes(kind).kind_name,
+                    work: self.name_of_work(request, kind),
                     began_at: request.began_at,
                     setback: self.lost_write(position, &writes),
                     effect,
@@ -52,6 +52,14 @@ impl<'a> Comparison<'a> {
             }
         }
         found
+    }
+
+    fn name_of_work(&self, request: &Request, kind: Kind<'a>) -> String {
+        let name = request.kind.as_deref().expect("a request in text has a name");
+        match self.usual_writes(kind).id_segment {
+            Some(place) => mask_segment(name, place),
+            None => name.to_owned(),
+        }
     }
 
     /// What a failed request has left out. `None` if each write that it did make is harmless without the others, or if no
@@ -67,7 +75,8 @@ impl<'a> Comparison<'a> {
             return None;
         }
         let Some(missing) = self.missing(position, kind, &[Outcome::Done, Outcome::Possible]) else {
-            counts.note_uncompared(kind);
+            let request = &self.observed.requests[position];
+            counts.note_uncompared(&request.service, &self.name_of_work(request, kind));
             return None;
         };
         let made = counts_of(self.tally(position, &[Outcome::Done]));
@@ -94,7 +103,7 @@ impl<'a> Comparison<'a> {
     /// The usual writes that a request has not made with one of these outcomes, unless it has compensated for them. `None` if no
     /// request of the same kind has succeeded with the writes of this one.
     fn missing(&self, position: usize, kind: Kind<'a>, outcomes: &[Outcome]) -> Option<Tally<'a>> {
-        let usual = self.expected_writes(position, kind);
+        let usual = self.usual_writes(kind).tallies;
         if self.compensates(position, &usual) {
             return Some(Tally::new());
         }

@@ -1,7 +1,7 @@
 //! Decides whether later work has made up for the writes that a request has left out.
 
 use super::balance::is_batch;
-use super::usual::{Comparison, kind_of};
+use super::usual::Comparison;
 use super::{Tally, WriteName, has_same_object, name_of};
 use crate::requests::Write;
 use crate::requests::protocols::{Nature, Outcome};
@@ -159,7 +159,8 @@ impl<'c, 'a> Repairs<'c, 'a> {
             let content = comparison.observed.requests[position].content.as_str();
             comparison.writes_of(position).map(|write| write.data.as_str()).chain([content])
         };
-        let examples = kind_of(&comparison.observed.requests[position])
+        let examples = comparison
+            .kind_of(&comparison.observed.requests[position])
             .map_or(&[][..], |kind| comparison.examples_of(kind));
         let is_own = |word: &&str| {
             !examples.iter().flat_map(|example| texts_of(*example)).any(|text| text.contains(word))

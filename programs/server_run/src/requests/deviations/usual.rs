@@ -2,8 +2,8 @@
 
 use super::harmless::HarmlessWrites;
 use super::{Tally, WriteName, has_succeeded, name_of, tally_of};
-use crate::requests::protocols::plain_text::{Action, Answer};
-use crate::requests::protocols::{Nature, Outcome};
+use crate::requests::protocols::plain_text::Answer;
+use crate::requests::protocols::{Endpoint, Nature, Outcome};
 use crate::requests::{End, Request, Requests, Write};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,16 +13,21 @@ const KINDS_FOR_BOOKKEEPING: usize = 3;
 /// The most services through which a call is followed.
 const CALL_DEPTH_MAX: u32 = 8;
 
-/// A service, and a kind of request that it handles.
-pub(super) type Kind<'a> = (&'a str, &'a str);
+/// A kind of request that a service handles.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Kind<'a> {
+    service: &'a str,
+    route: &'a str,
+    operation: Option<&'a str>,
+}
 
 /// What a kind of request writes when it succeeds.
 #[derive(Default)]
 pub(super) struct UsualWrites<'c, 'a> {
-    /// The name of the kind in reports.
-    pub(super) kind_name: String,
     /// The different sets of writes that its successful requests have made.
     pub(super) tallies: Vec<&'c Tally<'a>>,
+    /// The segment of its path that has turned out to be an id.
+    pub(super) id_segment: Option<usize>,
 }
 
 /// The requests and writes of a run, and what they show about its usual behaviour. A request is known by its position in
@@ -38,8 +43,8 @@ pub(super) struct Comparison<'a> {
     examples: BTreeMap<Kind<'a>, Vec<usize>>,
     /// The different sets of writes that those examples have made.
     successes: BTreeMap<Kind<'a>, BTreeSet<Tally<'a>>>,
-    /// The same for the examples whose body names an operation: by service and route, and then by that operation.
-    successes_of_operations: BTreeMap<(&'a str, &'a str), BTreeMap<&'a str, BTreeSet<Tally<'a>>>>,
+    /// The services and routes whose operations all write the same. Their names are only data, such as a method of payment.
+    routes_with_one_kind: BTreeSet<(&'a str, &'a str)>,
     /// For each service, the writes that it makes for any request.
     bookkeeping: BTreeSet<(&'a str, WriteName<'a>)>,
     /// The kinds of requests that only ask for something, although their method may write.
@@ -55,25 +60,19 @@ impl<'a> Comparison<'a> {
             background: Vec::new(),
             examples: BTreeMap::new(),
             successes: BTreeMap::new(),
-            successes_of_operations: BTreeMap::new(),
+            routes_with_one_kind: BTreeSet::new(),
             bookkeeping: BTreeSet::new(),
             queries: BTreeSet::new(),
         };
         comparison.sort_writes();
-        for (position, request) in observed.requests.iter().enumerate() {
-            // A request that does nothing, such as a health check, must not hide what all the others have in common.
-            let does_something = !request.calls.is_empty() || !comparison.writes[position].is_empty();
-            let had_no_trouble = request.broken_after.is_none() && request.absent.is_empty();
-            let is_typical = does_something && had_no_trouble && has_succeeded(request);
-            if is_typical && let Some(kind) = kind_of(request) {
-                comparison.examples.entry(kind).or_default().push(position);
-            }
-        }
-        // The second pass leaves out the bookkeeping and the queries that the first one has shown.
+        // Each pass uses what the one before it has shown.
+        comparison.learn_usual_writes();
+        comparison.routes_with_one_kind = comparison.find_routes_with_one_kind();
         comparison.learn_usual_writes();
         comparison.bookkeeping = comparison.find_bookkeeping();
         comparison.queries = comparison.find_queries();
-        comparison.background.retain(|write| !comparison.queries.contains(&name_of(write)));
+        let background = std::mem::take(&mut comparison.background);
+        comparison.background = background.into_iter().filter(|write| !comparison.is_query(write)).collect();
         comparison.learn_usual_writes();
         comparison
     }
@@ -108,30 +107,62 @@ impl<'a> Comparison<'a> {
 
     /// Whether a write may change the application's data.
     pub(super) fn matters(&self, write: &Write) -> bool {
-        !self.harmless.holds_no_data(write) && !self.queries.contains(&name_of(write))
+        !self.harmless.holds_no_data(write) && !self.is_query(write)
+    }
+
+    /// `None` if the request is not text.
+    pub(super) fn kind_of(&self, request: &'a Request) -> Option<Kind<'a>> {
+        Some(self.kind_at(&request.service, request.endpoint.as_ref()?))
+    }
+
+    fn kind_at<'k>(&self, service: &'k str, Endpoint { route, operation }: &'k Endpoint) -> Kind<'k> {
+        let has_one_kind = self.routes_with_one_kind.contains(&(service, route));
+        Kind { service, route, operation: operation.as_deref().filter(|_| !has_one_kind) }
+    }
+
+    fn is_query(&self, write: &Write) -> bool {
+        let kind = match &write.change.endpoint {
+            Some(endpoint) => self.kind_at(&write.callee, endpoint),
+            None => Kind { service: &write.callee, route: &write.change.label, operation: None },
+        };
+        self.queries.contains(&kind)
     }
 
     fn learn_usual_writes(&mut self) {
-        self.successes.clear();
-        self.successes_of_operations.clear();
-        let observed = self.observed;
-        for (kind @ (service, _), positions) in &self.examples {
-            for position in positions {
-                let tally = tally_of(self.writes_of(*position).filter(|write| self.is_usual(write)));
-                if let Some(Action { route, operation }) = &observed.requests[*position].action {
-                    let of_route = self.successes_of_operations.entry((service, route)).or_default();
-                    of_route.entry(operation).or_default().insert(tally.clone());
-                }
-                self.successes.entry(*kind).or_default().insert(tally);
-            }
-        }
-    }
-
-    fn is_usual(&self, write: &Write) -> bool {
-        match self.outcome_of(write) {
+        self.examples = self.find_examples();
+        let is_usual = |write: &&Write| match self.outcome_of(write) {
             Outcome::Possible => !write.change.needs_proof,
             outcome => outcome == Outcome::Done,
+        };
+        let tally = |position: &usize| tally_of(self.writes_of(*position).filter(is_usual));
+        self.successes = self
+            .examples
+            .iter()
+            .map(|(kind, positions)| (*kind, positions.iter().map(tally).collect()))
+            .collect();
+    }
+
+    fn find_examples(&self) -> BTreeMap<Kind<'a>, Vec<usize>> {
+        let mut examples = BTreeMap::<_, Vec<_>>::new();
+        for (position, request) in self.observed.requests.iter().enumerate() {
+            // A request that does nothing, such as a health check, must not hide what all the others have in common.
+            let does_something = !request.calls.is_empty() || !self.writes[position].is_empty();
+            let had_no_trouble = request.broken_after.is_none() && request.absent.is_empty();
+            let is_typical = does_something && had_no_trouble && has_succeeded(request);
+            if is_typical && let Some(kind) = self.kind_of(request) {
+                examples.entry(kind).or_default().push(position);
+            }
         }
+        examples
+    }
+
+    fn find_routes_with_one_kind(&self) -> BTreeSet<(&'a str, &'a str)> {
+        let mut by_route = BTreeMap::<_, Vec<_>>::new();
+        for (kind, tallies) in &self.successes {
+            by_route.entry((kind.service, kind.route)).or_default().push(tallies);
+        }
+        by_route.retain(|_, all| 1 < all.len() && all.iter().all(|tallies| *tallies == all[0]));
+        by_route.into_keys().collect()
     }
 
     /// Finds the kinds of requests that a service treats as reads: it stores something for other requests, but only returns a result
@@ -141,7 +172,7 @@ impl<'a> Comparison<'a> {
         let mut writing = BTreeSet::new();
         let mut storing_services = BTreeSet::new();
         for (position, request) in self.observed.requests.iter().enumerate() {
-            let Some(kind) = kind_of(request) else { continue };
+            let Some(kind) = self.kind_of(request) else { continue };
             let has_write = self.writes_of(position).next().is_some();
             if has_succeeded(request) {
                 answered.insert(kind);
@@ -153,28 +184,25 @@ impl<'a> Comparison<'a> {
                 storing_services.insert(&*request.service);
             }
         }
-        answered.retain(|kind @ (service, _)| !writing.contains(kind) && storing_services.contains(*service));
+        answered.retain(|kind| !writing.contains(kind) && storing_services.contains(kind.service));
         answered
     }
 
     /// The writes that a service makes once for every kind of request, or for most kinds including a `GET`.
     fn find_bookkeeping(&self) -> BTreeSet<(&'a str, WriteName<'a>)> {
-        let mut kinds_by_write = BTreeMap::<_, Vec<&str>>::new();
+        let mut kinds_by_write = BTreeMap::<_, BTreeSet<Kind<'a>>>::new();
         let mut repeated = BTreeSet::new();
-        for ((service, kind), tallies) in &self.successes {
+        for (kind, tallies) in &self.successes {
             for (name, count) in tallies.iter().flatten() {
-                let kinds = kinds_by_write.entry((*service, *name)).or_default();
-                if kinds.last() != Some(kind) {
-                    kinds.push(kind);
-                }
+                kinds_by_write.entry((kind.service, *name)).or_default().insert(*kind);
                 if 1 < *count {
-                    repeated.insert((*service, *name));
+                    repeated.insert((kind.service, *name));
                 }
             }
         }
         kinds_by_write.retain(|key @ (service, _), kinds| {
-            let all_kinds = self.successes.keys().filter(|(other, _)| other == service).count();
-            let has_read = kinds.iter().any(|kind| kind.starts_with("GET "));
+            let all_kinds = self.successes.keys().filter(|kind| kind.service == *service).count();
+            let has_read = kinds.iter().any(|kind| kind.route.starts_with("GET "));
             let is_made_by_most = 1 < kinds.len() && all_kinds < 2 * kinds.len();
             let is_made_by_all = all_kinds.max(KINDS_FOR_BOOKKEEPING) <= kinds.len();
             let is_common = if has_read { is_made_by_most } else { is_made_by_all };
@@ -194,7 +222,7 @@ impl<'a> Comparison<'a> {
     /// Whether a write was counted for a request that has made more of them than some successful one. It may well be a job's.
     pub(super) fn is_surplus(&self, write: &Write) -> bool {
         let Some(position) = write.request() else { return false };
-        let Some(kind) = kind_of(&self.observed.requests[position]) else { return false };
+        let Some(kind) = self.kind_of(&self.observed.requests[position]) else { return false };
         let count = self.done_writes_of(position).filter(|it| name_of(it) == name_of(write)).count() as u32;
         let tallies = self.usual_writes(kind).tallies;
         tallies.iter().any(|usual| usual.get(&name_of(write)).copied().unwrap_or(0) < count)
@@ -210,8 +238,7 @@ impl<'a> Comparison<'a> {
     /// The writes of a request, whatever their outcome, without bookkeeping and queries.
     pub(super) fn writes_of(&self, position: usize) -> impl Iterator<Item = &'a Write> + Clone {
         self.writes[position].iter().copied().filter(|write| {
-            !self.bookkeeping.contains(&(&*write.caller, name_of(write)))
-                && !self.queries.contains(&name_of(write))
+            !self.bookkeeping.contains(&(&*write.caller, name_of(write))) && !self.is_query(write)
         })
     }
 
@@ -230,7 +257,7 @@ impl<'a> Comparison<'a> {
             return write.outcome;
         };
         let request = &self.observed.requests[position];
-        let examples = kind_of(request).and_then(|kind| self.examples.get(&kind));
+        let examples = self.kind_of(request).and_then(|kind| self.examples.get(&kind));
         let has_tried = |position: &usize| {
             self.writes[*position]
                 .iter()
@@ -267,51 +294,35 @@ impl<'a> Comparison<'a> {
         self.examples.get(&kind).map_or(&[], Vec::as_slice)
     }
 
-    /// Returns what successful requests like this one have written. If its body names an operation, only that operation counts.
-    pub(super) fn expected_writes(&self, position: usize, kind @ (service, _): Kind<'a>) -> Vec<&Tally<'a>> {
-        let observed = self.observed;
-        if let Some(Action { route, operation }) = &observed.requests[position].action
-            && let Some(of_route) = self.successes_of_operations.get(&(service, route.as_str()))
-        {
-            // If several operations all write the same, their names are only data, so a new one should write that too.
-            let of_others = BTreeSet::from_iter(of_route.values());
-            let is_data = 1 < of_route.len() && of_others.len() == 1;
-            let of_all = of_others.first().copied().filter(|_| is_data);
-            return of_route.get(operation.as_str()).or(of_all).into_iter().flatten().collect();
-        }
-        self.usual_writes(kind).tallies
-    }
-
-    /// The name of a kind of request, and what it writes when it succeeds.
+    /// What a kind of request writes when it succeeds.
     ///
     /// An id without digits makes each request a kind of its own. So a kind that has never succeeded takes the writes of the kinds that
     /// differ from it in one and the same segment of the path.
-    pub(super) fn usual_writes(&self, (service, kind): Kind<'a>) -> UsualWrites<'_, 'a> {
-        if let Some(tallies) = self.successes.get(&(service, kind)) {
-            return UsualWrites { kind_name: kind.to_owned(), tallies: tallies.iter().collect() };
+    pub(super) fn usual_writes(&self, kind: Kind<'a>) -> UsualWrites<'_, 'a> {
+        if let Some(tallies) = self.successes.get(&kind) {
+            return UsualWrites { tallies: tallies.iter().collect(), id_segment: None };
         }
         // The method and the first segment are never ids.
-        for place in 2..kind.split('/').count() {
-            let pattern = mask_segment(kind, place);
-            let siblings = self.successes.iter().filter(|((other_service, other_kind), _)| {
-                *other_service == service && mask_segment(other_kind, place) == pattern
+        for place in 2..kind.route.split('/').count() {
+            let pattern = mask_segment(kind.route, place);
+            let siblings = self.successes.iter().filter(|(other, _)| {
+                other.service == kind.service
+                    && other.operation == kind.operation
+                    && mask_segment(other.route, place) == pattern
             });
             let siblings = Vec::from_iter(siblings.map(|(_, tallies)| tallies));
             if 1 < siblings.len() {
-                return UsualWrites { kind_name: pattern, tallies: siblings.into_iter().flatten().collect() };
+                let tallies = siblings.into_iter().flatten().collect();
+                return UsualWrites { tallies, id_segment: Some(place) };
             }
         }
         UsualWrites::default()
     }
 }
 
-/// Replaces one segment of a kind's path with `#`.
-fn mask_segment(kind: &str, place: usize) -> String {
+/// Replaces one segment of a request's path with `#`.
+pub(super) fn mask_segment(name: &str, place: usize) -> String {
     let segments =
-        kind.split('/').enumerate().map(|(index, segment)| if index == place { "#" } else { segment });
+        name.split('/').enumerate().map(|(index, segment)| if index == place { "#" } else { segment });
     Vec::from_iter(segments).join("/")
-}
-
-pub(super) fn kind_of(request: &Request) -> Option<Kind<'_>> {
-    Some((&request.service, request.kind.as_deref()?))
 }

@@ -28,11 +28,22 @@ pub(super) enum Database {
     Redis(Box<Redis>),
 }
 
+/// What a request in text asks for.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Endpoint {
+    /// For HTTP, the method and the path without ids, such as `POST /accounts/#`.
+    pub(super) route: String,
+    /// The operation that its body names.
+    pub(super) operation: Option<String>,
+}
+
 /// What a write changes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Change {
     /// Such as `INSERT INTO orders`.
     pub(super) label: String,
+    /// `None` unless it is an HTTP request.
+    pub(super) endpoint: Option<Endpoint>,
     /// The table, or the pattern of the key or the file. Empty for HTTP, where any request may undo any other.
     pub(super) object: String,
     pub(super) nature: Nature,

@@ -1,6 +1,6 @@
 //! Reads the requests and replies of HTTP/1, including JSON-RPC and GraphQL, and names those of other protocols that use plain text.
 
-use super::{Change, Nature};
+use super::{Change, Endpoint, Nature};
 
 const METHODS: [&str; 7] = ["GET", "HEAD", "OPTIONS", "POST", "PUT", "PATCH", "DELETE"];
 
@@ -20,20 +20,12 @@ struct Operation {
     is_query: bool,
 }
 
-/// The route of a request, such as `POST /accounts`, and the operation that its body names.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Action {
-    pub(crate) route: String,
-    pub(crate) operation: String,
-}
-
 /// What the beginning of a request says about it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct RequestText {
-    /// Such as `POST /orders/#/items` or `POST /rpc charge`.
+    /// Its name in reports and scenarios, such as `POST /orders/#/items` or `POST /rpc charge`.
     pub(crate) kind: String,
-    /// Only for an HTTP request whose body names an operation.
-    pub(crate) action: Option<Action>,
+    pub(crate) endpoint: Endpoint,
     pub(crate) is_http: bool,
     /// `None` unless it is an HTTP request that may change something.
     pub(crate) change: Option<Change>,
@@ -75,9 +67,10 @@ pub(crate) fn read_request(data: &[u8]) -> Option<RequestText> {
     let is_http = METHODS.contains(&method) && target.contains('/');
     if !is_http {
         let kind = operation(&text).map_or_else(|| leading_name(line).to_owned(), |operation| operation.name);
+        let endpoint = Endpoint { route: kind.clone(), operation: None };
         return Some(RequestText {
             kind,
-            action: None,
+            endpoint,
             is_http: false,
             change: None,
             content: text.into_owned(),
@@ -87,22 +80,22 @@ pub(crate) fn read_request(data: &[u8]) -> Option<RequestText> {
     let path = path_pattern(target);
     let route = format!("{method} {path}");
     let operation = operation(body);
-    let (kind, is_query) = match &operation {
-        Some(Operation { name, is_query }) if serves_many_operations(&path, body) => {
-            (format!("{route} {name}"), *is_query)
-        }
-        _ => (route.clone(), false),
-    };
+    let is_query = operation.as_ref().is_some_and(|operation| operation.is_query);
     let is_read = is_query || matches!(method, "GET" | "HEAD" | "OPTIONS");
-    let change =
-        Change { label: kind.clone(), nature: Nature::Call, size: Some(body.len()), ..Change::default() };
-    Some(RequestText {
-        kind,
-        action: operation.map(|operation| Action { route, operation: operation.name }),
-        is_http: true,
-        change: (!is_read).then_some(change),
-        content: format!("{line}{body}"),
-    })
+    let operation = operation.map(|operation| operation.name);
+    let kind = match &operation {
+        Some(name) if is_named_after_operation(&path, body) => format!("{route} {name}"),
+        _ => route.clone(),
+    };
+    let endpoint = Endpoint { route, operation };
+    let change = (!is_read).then(|| Change {
+        label: kind.clone(),
+        endpoint: Some(endpoint.clone()),
+        nature: Nature::Call,
+        size: Some(body.len()),
+        ..Change::default()
+    });
+    Some(RequestText { kind, endpoint, is_http: true, change, content: format!("{line}{body}") })
 }
 
 /// `data` is the beginning of the reply. `None` for a status such as `100 Continue`, which the real reply follows.
@@ -133,8 +126,9 @@ fn has_error(body: &str) -> bool {
     ["error", "errors"].iter().filter_map(|key| json_value(body, key)).any(|value| !is_empty(value))
 }
 
-/// Whether a request is better known by its operation. Elsewhere, a key such as `method` is often data, as in a payment by card.
-fn serves_many_operations(path: &str, body: &str) -> bool {
+/// Whether a request's name includes its operation. In a collection, a key such as `method` is often data, as in a payment by card.
+/// Stored ids and scenarios contain these names. Requests are compared by their [`Endpoint`], which doesn't depend on this.
+fn is_named_after_operation(path: &str, body: &str) -> bool {
     let is_collection = path.ends_with('s');
     !path.contains('#') && (!is_collection || json_value(body, "jsonrpc").is_some())
 }

@@ -117,6 +117,7 @@ impl Redis {
                 let number = decoded.add(Change {
                     label: label.clone(),
                     object,
+                    endpoint: None,
                     nature: command.nature(),
                     size,
                     key: Some(changed_key),

@@ -268,6 +268,7 @@ fn an_http_request_is_named_by_its_path_and_its_operation() {
         ("POST /", r#"{"jsonrpc": "2.0", "method": "Bank.charge"}"#, "POST / Bank.charge", true),
         ("POST /graphql", r#"{"query": "mutation($n: Int) {\n  pay(n: $n) }"}"#, "POST /graphql pay", true),
         ("POST /graphql", r#"{"query": "{ balance }"}"#, "POST /graphql balance", false),
+        ("POST /graphs", r#"{"query": "{ balance }"}"#, "POST /graphs", false),
     ] {
         let text = read_request(format!("{line} HTTP/1.1\r\nHost: a\r\n\r\n{body}").as_bytes()).unwrap();
         assert_eq!((text.kind.as_str(), text.change.is_some()), (kind, writes));

@@ -209,6 +209,18 @@ fn a_request_is_compared_with_its_own_operation_whatever_its_path_is_called() {
 }
 
 #[test]
+fn three_names_for_the_same_work_do_not_make_its_writes_bookkeeping() {
+    for path in ["/payment", "/payments"] {
+        let request = |method: &str| format!("POST {path}\n{{\"method\": \"{method}\"}}");
+        let mut application = Application::default();
+        for method in ["card", "bank", "cash"] {
+            application.handle(&request(method), &ORDER, 200);
+        }
+        assert_eq!(application.handle(&request("card"), &ORDER[..1], 500).verdict().len(), 1, "{path}");
+    }
+}
+
+#[test]
 fn each_call_belongs_to_the_request_whose_packet_caused_it() {
     let mut application = Application::with_one_order();
     application.begin("POST /orders/2");
