@@ -23,7 +23,6 @@ pub mod input;
 pub mod output;
 pub mod message;
 pub mod shared_fields;
-pub mod scanner;
 pub mod own_properties;
 pub mod annotations;
 pub mod replica;

@@ -3,7 +3,6 @@
 
 use super::line::parse_fast;
 use super::opaque::opaque_text;
-use super::scanner::{Scan, Scanner, scan_fields};
 use super::shared_fields::{NodeCount, Number, or_default};
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};
 use seaworthy_engine::base::observation::Promise;
@@ -63,38 +62,6 @@ impl<'de> Deserialize<'de> for SentMessage {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let json = Box::<RawValue>::deserialize(deserializer)?;
         Ok(Self { fields: parse_fast(json.get()).map_err(D::Error::custom)?, json: json.into() })
-    }
-}
-
-impl Scan<'_> for SentMessage {
-    fn scan(scanner: &mut Scanner<'_>) -> Option<Self> {
-        scanner.with_text(Fields::scan).map(|(fields, json)| Self { json: json.into(), fields })
-    }
-}
-
-impl Scan<'_> for Fields {
-    fn scan(scanner: &mut Scanner<'_>) -> Option<Self> {
-        scan_fields!(scanner:
-            to, kind as "type", term, early, last_index, last_term, prev_index, prev_term, entries, granted, success, match_index,
-        );
-        let to = to?;
-        let kind = Kind::named(kind?);
-        let term = term?;
-        let early = early.unwrap_or_default();
-        Some(Self {
-            to,
-            kind,
-            term,
-            early,
-            last_index,
-            last_term,
-            prev_index,
-            prev_term,
-            entries,
-            granted,
-            success,
-            match_index,
-        })
     }
 }
 
@@ -196,16 +163,6 @@ impl Visitor<'_> for KindVisitor {
 /// The number of entries in a message, which may carry them in any form.
 #[derive(Clone, Copy, Debug)]
 struct EntryCount(u32);
-
-impl Scan<'_> for EntryCount {
-    fn scan(scanner: &mut Scanner<'_>) -> Option<Self> {
-        let count = match scanner.peek()? {
-            b'[' => scanner.array(|scanner| scanner.raw().map(drop))?.len() as u64,
-            _ => Number::scan(scanner)?.0,
-        };
-        count.try_into().ok().map(Self)
-    }
-}
 
 impl<'de> Deserialize<'de> for EntryCount {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {

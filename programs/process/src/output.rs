@@ -1,11 +1,9 @@
-//! Parses the lines that a Raft in another process prints. A fast scanner handles the usual ones, and serde handles the
-//! rest.
+//! Parses the lines that a Raft in another process prints.
 
 use super::annotations::{Annotations, FactJson};
 use super::line::{error_or_invalid, parse_fast};
 use super::message::SentMessage;
 use super::own_properties::Unmet;
-use super::scanner::{Scan, Scanner, scan_fields};
 use super::shared_fields::{Data, EntryJson, MembershipJson, Number, or_default};
 use seaworthy_core::role::Role;
 use seaworthy_core::types::EntryId;
@@ -144,61 +142,6 @@ impl Output {
         Err(error_or_invalid(&mistake, input, line))
     }
 
-    /// A faster `parse_all`. `last_membership` is the text of the node's last `membership`, or empty. An output that
-    /// repeats it is treated as if it had omitted that field.
-    pub(super) fn read_all(
-        input: &str,
-        line: &str,
-        last_membership: &mut String,
-    ) -> Result<Vec<Self>, Violation> {
-        if let Some(outputs) = Self::scan_all(line, last_membership) {
-            return Ok(outputs);
-        }
-        last_membership.clear();
-        Self::parse_all(input, line)
-    }
-
-    fn scan_all(line: &str, last_membership: &mut String) -> Option<Vec<Self>> {
-        let scanner = &mut Scanner::new(line);
-        let outputs = match scanner.peek()? {
-            b'[' => scanner.array(|scanner| Self::scan(scanner, last_membership))?,
-            _ => vec![Self::scan(scanner, last_membership)?],
-        };
-        (scanner.peek().is_none() && !outputs.is_empty()).then_some(outputs)
-    }
-
-    fn scan(scanner: &mut Scanner<'_>, last_membership: &mut String) -> Option<Self> {
-        scan_fields!(scanner:
-            role, term, commit, vote, leader, deadline, writes, sends, atomic, followers, applied, reads, wants_snapshot,
-            membership = changed_membership(scanner, last_membership),
-            marks = scanner.by_serde(), facts = scanner.by_serde(), notes = scanner.by_serde(), asked = scanner.by_serde(),
-            unmet = scanner.by_serde(), state_text = scanner.by_serde(), error = None,
-        );
-        Some(Self {
-            role: role?,
-            term: term?,
-            commit: commit?,
-            vote,
-            leader,
-            deadline,
-            applied,
-            state_text,
-            error,
-            membership: membership.flatten(),
-            writes: writes.unwrap_or_default(),
-            sends: sends.unwrap_or_default(),
-            atomic: atomic.unwrap_or_default(),
-            followers: followers.unwrap_or_default(),
-            reads: reads.unwrap_or_default(),
-            wants_snapshot: wants_snapshot.unwrap_or_default(),
-            marks: marks.unwrap_or_default(),
-            facts: facts.unwrap_or_default(),
-            notes: notes.unwrap_or_default(),
-            asked: asked.unwrap_or_default(),
-            unmet: unmet.unwrap_or_default(),
-        })
-    }
-
     pub(super) fn annotations(&self) -> Annotations<'_> {
         Annotations {
             marks: &self.marks,
@@ -216,60 +159,6 @@ impl Output {
             let position = entries.iter().rposition(|entry| entry.data == *data)?;
             Some(EntryId::new(entries[position].term.0, index.0 + position as u64))
         })
-    }
-}
-
-/// Scans a `membership`, and returns `Some(None)` if its text is the same as `last`.
-fn changed_membership(scanner: &mut Scanner<'_>, last: &mut String) -> Option<Option<Box<MembershipJson>>> {
-    if !last.is_empty() && scanner.take(last) {
-        return Some(None);
-    }
-    let (membership, text) = scanner.with_text(Scanner::by_serde)?;
-    text.clone_into(last);
-    Some(membership)
-}
-
-impl Scan<'_> for Role {
-    fn scan(scanner: &mut Scanner<'_>) -> Option<Self> {
-        match <&str>::scan(scanner)? {
-            "follower" => Some(Self::Follower),
-            "pre_candidate" => Some(Self::PreCandidate),
-            "candidate" => Some(Self::Candidate),
-            "leader" => Some(Self::Leader),
-            _ => None,
-        }
-    }
-}
-
-impl Scan<'_> for Record {
-    fn scan(scanner: &mut Scanner<'_>) -> Option<Self> {
-        scan_fields!(scanner:
-            kind as "type" = <&str>::scan(scanner), term, vote, commit, index, entries, data, compacted,
-            membership = scanner.by_serde(), value = scanner.by_serde(), text = scanner.by_serde(),
-        );
-        match kind? {
-            "term" => Some(Self::Term { term: term?, vote, commit }),
-            "append" => Some(Self::Append { index: index?, entries: entries.unwrap_or_default() }),
-            "snapshot" => {
-                Some(Self::Snapshot { index: index?, term: term?, data: data?, compacted, membership })
-            }
-            "other" => Some(Self::Other { value: value?, text }),
-            _ => None,
-        }
-    }
-}
-
-impl Scan<'_> for Follower {
-    fn scan(scanner: &mut Scanner<'_>) -> Option<Self> {
-        scan_fields!(scanner: node, match_index, next_index);
-        Some(Self { node: node?, match_index: match_index?, next_index })
-    }
-}
-
-impl Scan<'_> for ConfirmedRead {
-    fn scan(scanner: &mut Scanner<'_>) -> Option<Self> {
-        scan_fields!(scanner: id, index);
-        Some(Self { id: id?, index: index? })
     }
 }
 
@@ -294,38 +183,17 @@ mod tests {
         format!(r#"{{"role":"leader","term":3,"commit":1,{fields}}}"#)
     }
 
-    /// Whether the scanner reads a line. If so, serde must read the same.
-    fn is_scanned(line: &str) -> bool {
-        let Some(scanned) = Output::scan_all(line, &mut String::new()) else { return false };
-        assert_eq!(format!("Ok({scanned:?})"), format!("{:?}", Output::parse_all("", line)), "{line}");
-        true
-    }
-
     #[test]
-    fn the_scanner_reads_each_field_and_agrees_with_serde_after_any_edit() {
+    fn each_field_is_read_and_a_line_that_is_cut_off_is_refused() {
         let array = format!("[{0}, {0}]", line(r#""vote":1"#));
         for line in FIELDS.map(line).into_iter().chain([array]) {
-            assert!(is_scanned(&line), "{line}");
-            for (position, character) in line.char_indices() {
-                let (before, after) = line.split_at(position);
-                assert!(!is_scanned(before));
-                for new in "\"\\{}[],:-.09demr \t\0é".split("") {
-                    is_scanned(&[before, new, after].concat());
-                    is_scanned(&[before, new, &after[character.len_utf8()..]].concat());
-                }
+            let outputs = Output::parse_all("", &line).unwrap();
+            assert!(outputs.iter().all(|output| output.role == Role::Leader && output.term.0 == 3), "{line}");
+            for (position, _) in line.char_indices() {
+                assert!(Output::parse_all("", &line[..position]).is_err(), "{}", &line[..position]);
             }
         }
-        assert!(!is_scanned("[]") && !is_scanned(&line(&format!(r#""own":{}"#, "[".repeat(1 << 20)))));
-    }
-
-    #[test]
-    fn a_membership_is_left_out_only_if_it_is_the_last_one() {
-        let mut last = String::new();
-        // Only serde reads a line with a fraction.
-        let changes = [(1, "0"), (1, "0"), (2, "0.5"), (1, "0"), (2, "0"), (2, "0")].map(|(voter, own)| {
-            let line = line(&format!(r#""own":{own},"membership":{{"voters":[{voter}]}}"#));
-            Output::read_all("", &line, &mut last).unwrap()[0].membership.is_some()
-        });
-        assert_eq!(changes, [true, false, true, true, true, false]);
+        assert!(Output::parse_all("", "[]").is_err());
+        assert!(Output::parse_all("", &line(&format!(r#""own":{}"#, "[".repeat(1 << 20)))).is_err());
     }
 }

@@ -30,8 +30,6 @@ pub(super) struct RemoteNode {
     pub(super) now: Instant,
     /// The fields that the process reports.
     pub(super) view: View,
-    /// See [`Output::read_all`].
-    last_membership: String,
     pub(super) deadline: Instant,
     /// All that the node has written, durable or not.
     pub(super) disk: Disk,
@@ -60,7 +58,6 @@ impl RemoteNode {
             annotator: Annotator::default(),
             now,
             view: View::new(id, Arc::new(membership)),
-            last_membership: String::new(),
             deadline: Instant::NEVER,
             disk,
             outputs: Ok(Vec::new()),
@@ -75,8 +72,7 @@ impl RemoteNode {
             input.write(line, node, self.now);
             self.annotator.add_fires(line);
         };
-        let read = |input: &str, line: &str| Output::read_all(input, line, &mut self.last_membership);
-        self.outputs = self.connection.borrow_mut().exchange_with(node, &line, read);
+        self.outputs = self.connection.borrow_mut().exchange_with(node, &line, Output::parse_all);
     }
 
     /// Fills in the vote from the disk, if the process never reports votes.

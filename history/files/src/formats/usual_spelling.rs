@@ -1,4 +1,4 @@
-//! Reads events in their usual spelling, about twice as fast as the reader of each format.
+//! Reads events in their usual spelling, two to three times as fast as the reader of each format.
 //!
 //! It compares the next bytes with those that it expects, instead of finding the end of each line and word first. Each
 //! function fills in an event and returns its length. For anything unusual or wrong it returns `None`, and the reader of the
