@@ -80,7 +80,7 @@ pub(crate) fn read_request(data: &[u8]) -> Option<RequestText> {
     let path = path_pattern(target);
     let route = format!("{method} {path}");
     let operation = operation(body);
-    let is_query = operation.as_ref().is_some_and(|operation| operation.is_query);
+    let is_query = method == "POST" && operation.as_ref().is_some_and(|operation| operation.is_query);
     let is_read = is_query || matches!(method, "GET" | "HEAD" | "OPTIONS");
     let operation = operation.map(|operation| operation.name);
     let kind = match &operation {
@@ -140,7 +140,9 @@ fn operation(body: &str) -> Option<Operation> {
         let (keywords, fields) = query.split_once('{')?;
         return Some(Operation {
             name: leading_name(fields).to_owned(),
-            is_query: leading_name(keywords) != "mutation",
+            // Other languages have braces too, and a request may store such a query.
+            is_query: keywords.trim().is_empty()
+                || matches!(leading_name(keywords), "query" | "subscription" | "fragment"),
         });
     }
     let name =

@@ -269,6 +269,9 @@ fn an_http_request_is_named_by_its_path_and_its_operation() {
         ("POST /graphql", r#"{"query": "mutation($n: Int) {\n  pay(n: $n) }"}"#, "POST /graphql pay", true),
         ("POST /graphql", r#"{"query": "{ balance }"}"#, "POST /graphql balance", false),
         ("POST /graphs", r#"{"query": "{ balance }"}"#, "POST /graphs", false),
+        ("POST /graphs", r#"{"query": "query Mine { balance }"}"#, "POST /graphs", false),
+        ("POST /alerts", r#"{"query": "up{job}"}"#, "POST /alerts", true),
+        ("PUT /graphs/7", r#"{"query": "{ balance }"}"#, "PUT /graphs/#", true),
     ] {
         let text = read_request(format!("{line} HTTP/1.1\r\nHost: a\r\n\r\n{body}").as_bytes()).unwrap();
         assert_eq!((text.kind.as_str(), text.change.is_some()), (kind, writes));
