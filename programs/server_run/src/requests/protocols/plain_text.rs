@@ -23,7 +23,7 @@ struct Operation {
 /// What the beginning of a request says about it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct RequestText {
-    /// Its name in reports and scenarios, such as `POST /orders/#/items` or `POST /rpc charge`.
+    /// What reports and scenarios call the request, such as `POST /orders/#/items` or `POST /rpc charge`.
     pub(crate) kind: String,
     pub(crate) endpoint: Endpoint,
     pub(crate) is_http: bool,

@@ -58,7 +58,7 @@ pub(super) struct Service {
     /// The values that Compose has filled into the service's names and paths.
     #[serde(skip)]
     pub(super) filled_in: Vec<String>,
-    /// It is recognized before the secrets are moved out of the service's commands.
+    /// The conversion sets this before it moves the secrets, because it needs the original command.
     #[serde(skip)]
     pub(super) postgresql: Postgresql,
     #[serde(flatten)]
@@ -70,7 +70,7 @@ pub(super) struct Service {
 pub(super) enum Postgresql {
     #[default]
     No,
-    /// It could be either a server or one of its clients.
+    /// The service could be either a server or a client.
     Perhaps,
     /// A server on the default port, so that the usual health check works. The official image has none of its own.
     PlainServer,

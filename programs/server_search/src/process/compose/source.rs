@@ -106,7 +106,7 @@ fn split_after_name(text: &str) -> (&str, &str) {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum FirstWord {
     Program,
-    /// It may be an argument, and so a secret.
+    /// The word may be an argument, which could be a secret.
     Unknown,
 }
 
